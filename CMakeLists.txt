@@ -1,18 +1,20 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(CMAKE_BUILD_TYPE Release CACHE STRING "Release or Debug")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1" CACHE STRING "Flags of the release build")
-project(gavel VERSION 0.3.0 LANGUAGES CXX)
+project(gavel VERSION 0.4.0 LANGUAGES CXX)
 
 option(BUILD_TESTING "Build the tests" OFF)
 option(GAVEL_FUZZ "Build the fuzzers; see the preset of that name" OFF)
 option(GAVEL_UNITS "Compile the sources of each target as one unit" ON)
+set(GAVEL_SEPARATE_SOURCES "" CACHE STRING "Sources to leave out of their units, for quick rebuilds")
 option(GAVEL_STRIP "Install the programs stripped; a packager strips them later" ON)
 
 set(GAVEL_DATE 2026-12-28)  # The man pages show this release date.
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Gavel has no C++ modules, and the scan preprocesses each file.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_FIND_PACKAGE_PREFER_CONFIG OFF)

@@ -41,8 +41,7 @@ constexpr auto definitions = [] {
          "can raise it."},
         {idempotency_table_usage, "idempotency-table-usage", cluster, warning,
          "the table of idempotency keys uses {used} of its capacity of {limit}",
-         "Upgrade old clients, or send sequenced idempotency keys. Below format level 8, run gavel "
-         "upgrade."},
+         "Upgrade old clients, or send sequenced idempotency keys."},
         {state_size_usage, "state-size-usage", self, warning,
          "the state uses {used} of the {limit} bytes that --state-map-size allows",
          "Delete keys, or restart the member with a larger --state-map-size."},
@@ -65,10 +64,11 @@ constexpr auto definitions = [] {
          "the data directory's volume lacks blocks or inodes for the state; this member serves "
          "requests until its log is full",
          "Remove other files or enlarge the volume. df and df -i show whether blocks or inodes are "
-         "exhausted."},
+         "exhausted. Only 0.3.0 and earlier raise this alarm; later versions raise disk-full."},
         {disk_full, "disk-full", self, critical,
          "the data directory's volume is full; this member cannot write until disk space is freed",
-         "Remove other files or enlarge the volume. Then delete keys (gavel rm -r PREFIX)."},
+         "Remove other files or enlarge the volume; df and df -i show whether blocks or inodes are "
+         "exhausted. Then delete keys (gavel rm -r PREFIX)."},
         {disk_stalled, "disk-stalled", self, critical,
          "the disk has not completed a write for 10 s or longer",
          "Check the disk. This member cannot vote until the write completes."},
@@ -104,14 +104,10 @@ constexpr auto definitions = [] {
         {upgrade_incomplete, "upgrade-incomplete", cluster, warning,
          "the upgrade to format level {level} has started but is not complete",
          "Run gavel upgrade, which reports what the upgrade is waiting for."},
-        {clock_ahead, "clock-ahead", self, warning,
-         "this member's clock is an hour or more ahead of the cluster's time; at format level 1 "
-         "that can expire idempotency keys early",
-         "Correct the clocks of all members. Restart this member if the alarm stays."},
-        {clock_behind, "clock-behind", self, warning,
-         "this member's clock is an hour or more behind the cluster's time; at format level 1 that "
-         "can expire idempotency keys early",
-         "Correct the clocks of all members. Restart this member if the alarm stays."},
+        {locks_paused, "locks-paused", cluster, warning,
+         "this cluster was restored, and grants no locks for another {seconds} s",
+         "Wait, because holders from before the restore may still be working. If you know that all "
+         "of them have stopped, run gavel locks resume."},
         {certificate_expiring, "certificate-expiring", self, warning,
          "the certificate {subject} in {file} expires on {time}",
          "Renew the certificate, or remove a CA that is no longer used from the file."},
@@ -146,6 +142,10 @@ constexpr auto definitions = [] {
         {plaintext_in_use, "plaintext-in-use", self, warning,
          "{option} is prefer, and plaintext connections come from {sources}",
          "Complete the migration to TLS. gavel doctor shows the next step."},
+        {listener_open, "listener-open", self, warning,
+         "other hosts can reach {option} at {address}, and {reason}",
+         "Enable TLS and require client certificates or access tokens (see security.md). Then "
+         "remove --insecure-listen."},
         {anonymous_unrestricted, "anonymous-unrestricted", cluster, warning,
          "access control is enabled, but anonymous clients still have full access",
          "Find the anonymous clients with gavel access status, and give each a token or a "
@@ -157,6 +157,10 @@ constexpr auto definitions = [] {
          "--require-access blocks all clients, because anonymous clients would have full access",
          "Run gavel access enable over this member's Unix socket, after gavel upgrade if "
          "necessary. Then restrict the identity anonymous."},
+        {issuer_keys_stale, "issuer-keys-stale", self, warning,
+         "cannot refresh the keys of issuer {issuer}: {reason}",
+         "Let this member reach that address, or correct it with gavel issuer set --keys-url. The "
+         "stored keys stay in use, but JWTs with newer keys cannot sign in."},
         {audit_unwritable, "audit-unwritable", self, critical,
          "cannot write audit records to {destination}: {reason}",
          "Free disk space for the audit log, or check the program that reads it."},
@@ -181,7 +185,6 @@ constexpr bool defines_each_code_in_order() {
 static_assert(defines_each_code_in_order());
 
 std::string text_of_value(std::string_view name, const Alarm& alarm) {
-    if (name.starts_with('#')) name.remove_prefix(1);
     if (name == "member") return std::to_string(alarm.member);
     const auto found = alarm.values.find(name);
     if (found == alarm.values.end()) return "?";
@@ -221,7 +224,8 @@ std::optional<AlarmSeverity> severity_named(std::string_view name) {
     return static_cast<AlarmSeverity>(found - severity_names.begin());
 }
 
-std::string fill_alarm_template(std::string_view pattern, const Alarm& alarm) {
+std::string alarm_message(const Alarm& alarm) {
+    std::string_view pattern = definition_of(alarm.code).message;
     std::string text;
     for (auto open = pattern.find('{'); open != std::string_view::npos; open = pattern.find('{')) {
         const std::size_t close = pattern.find('}', open);
@@ -230,10 +234,6 @@ std::string fill_alarm_template(std::string_view pattern, const Alarm& alarm) {
         pattern.remove_prefix(close + 1);
     }
     return text.append(pattern);
-}
-
-std::string alarm_message(const Alarm& alarm) {
-    return fill_alarm_template(definition_of(alarm.code).message, alarm);
 }
 
 }  // namespace gavel

@@ -18,7 +18,7 @@ struct AlarmDefinition {
     std::string_view name;  // The name is part of the API, so it never changes.
     AlarmScope scope;
     AlarmSeverity severity;    // Usage alarms turn critical close to their limit.
-    std::string_view message;  // This is a template for fill_alarm_template().
+    std::string_view message;  // This is a template for alarm_message().
     std::string_view advice;
 };
 
@@ -29,10 +29,8 @@ std::optional<AlarmCode> alarm_code_named(std::string_view name);
 std::string_view severity_name(AlarmSeverity severity);
 std::optional<AlarmSeverity> severity_named(std::string_view name);
 
-// Replaces {name} or {#name} with the alarm's value of that name, and {member} with its member.
-std::string fill_alarm_template(std::string_view pattern, const Alarm& alarm);
-
-// Returns the alarm's message for people.
+// Returns the alarm's message for people. {name} in its template stands for the alarm's value of
+// that name, and {member} for its member.
 std::string alarm_message(const Alarm& alarm);
 
 }  // namespace gavel

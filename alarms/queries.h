@@ -10,7 +10,7 @@
 namespace gavel {
 
 inline bool has_alarm(std::span<const Alarm> alarms, AlarmCode code) {
-    return std::ranges::find(alarms, code, &Alarm::code) != alarms.end();
+    return std::ranges::contains(alarms, code, &Alarm::code);
 }
 
 inline bool has_alarm_about(std::span<const Alarm> alarms, AlarmCode code, std::uint64_t member) {

@@ -24,7 +24,7 @@ class RateLimiter;
 class AuthRefresh;
 namespace consul {
 class Agent;
-class LargeReadLimiter;
+struct LargeReadLimiter;
 }  // namespace consul
 
 using Task = std::function<void()>;

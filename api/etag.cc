@@ -1,8 +1,10 @@
 #include "api/etag.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "api/numbers.h"
+#include "api/text.h"
 #include "base/exhaustive.h"
 
 namespace gavel::api {
@@ -13,21 +15,40 @@ using statemachine::Revision;
 
 constexpr std::size_t tags_max = 128;
 
-void skip_blanks(std::string_view& text) {
-    while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-}
-
-// Takes one tag off `text`; false: what is there is no entity tag.
-bool take_tag(std::string_view& text, EntityTags& into) {
+// Takes one tag off `text`, and returns its revision or nothing if it is malformed. Revision 0 is
+// never issued, and so stands for every tag that cannot match.
+std::optional<Revision> take_tag(std::string_view& text, bool accepts_weak) {
     const bool weak = text.starts_with("W/");
     if (weak) text.remove_prefix(2);
-    if (!text.starts_with('"')) return false;
     const auto end = text.find('"', 1);
-    if (end == std::string_view::npos) return false;
-    // Revision 0 is never given out, and so stands for every tag that is not Gavel's own.
-    into.tags.push_back({weak, parse_number(text.substr(1, end - 1)).value_or(0)});
-    text.remove_prefix(end + 1);
-    return true;
+    if (!text.starts_with('"') || end == std::string_view::npos) return std::nullopt;
+    const Revision revision = parse_number(text.substr(1, end - 1)).value_or(0);
+    text = trimmed(text.substr(end + 1));
+    return weak && !accepts_weak ? 0 : revision;
+}
+
+Result<Precondition, Unfit> parse_tags(std::string_view text, Precondition::Kind of_star,
+                                       Precondition::Kind of_list) {
+    text = trimmed(text);
+    if (text == "*") return Precondition{of_star, {}};
+    if (text.starts_with('*')) return Unfit{"must not combine '*' with other values"};
+    const char* const malformed = "must be a list of quoted entity tags";
+    Precondition condition{of_list, {}};
+    while (!text.empty()) {
+        // RFC 9110, section 5.6.1: empty elements of a list are ignored.
+        if (!text.starts_with(',')) {
+            const auto revision = take_tag(text, of_list == Precondition::Kind::none_matches);
+            if (!revision) return Unfit{malformed};
+            condition.revisions.push_back(*revision);
+        }
+        if (condition.revisions.size() > tags_max)
+            return Unfit{"must not contain more than 128 entity tags"};
+        if (!take_part(text, ',').empty()) return Unfit{malformed};
+        text = trimmed(text);
+    }
+    if (condition.revisions.empty()) return Unfit{"must not be empty"};
+    std::erase(condition.revisions, Revision{0});
+    return condition;
 }
 
 // RFC 9110, section 13.2.2: a write is done where If-Match and If-None-Match both hold.
@@ -47,67 +68,23 @@ Result<Precondition, Unfit> both_of(Precondition match, const Precondition& none
 
 std::string etag(Revision revision) { return '"' + std::to_string(revision) + '"'; }
 
-bool EntityTags::matches_strongly(Revision revision) const {
-    return any || std::any_of(tags.begin(), tags.end(), [&](const Tag& tag) {
-               return !tag.weak && tag.revision == revision;
-           });
+Result<Precondition, Unfit> parse_if_match(std::string_view text) {
+    return parse_tags(text, Precondition::Kind::present, Precondition::Kind::matches);
 }
 
-bool EntityTags::matches_weakly(Revision revision) const {
-    return any || std::any_of(tags.begin(), tags.end(),
-                              [&](const Tag& tag) { return tag.revision == revision; });
-}
-
-Result<EntityTags, Unfit> parse_entity_tags(std::string_view text) {
-    EntityTags parsed;
-    skip_blanks(text);
-    if (text.starts_with('*')) {
-        text.remove_prefix(1);
-        skip_blanks(text);
-        if (!text.empty()) return Unfit{"must not combine '*' with other values"};
-        parsed.any = true;
-        return parsed;
-    }
-    while (true) {
-        skip_blanks(text);
-        // RFC 9110, section 5.6.1: empty elements of a list are ignored.
-        if (!text.starts_with(',') && !text.empty() && !take_tag(text, parsed)) {
-            return Unfit{"must be a list of quoted entity tags"};
-        }
-        if (parsed.tags.size() > tags_max)
-            return Unfit{"must not contain more than 128 entity tags"};
-        skip_blanks(text);
-        if (text.empty()) break;
-        if (!text.starts_with(',')) return Unfit{"must be a list of quoted entity tags"};
-        text.remove_prefix(1);
-    }
-    if (parsed.tags.empty()) return Unfit{"must not be empty"};
-    return parsed;
+Result<Precondition, Unfit> parse_if_none_match(std::string_view text) {
+    return parse_tags(text, Precondition::Kind::absent, Precondition::Kind::none_matches);
 }
 
 Result<Precondition, Unfit> parse_precondition(const std::string* if_match,
                                                const std::string* if_none_match) {
     static_assert(fields_of<statemachine::Precondition> == 2);
-    if (if_match == nullptr && if_none_match == nullptr) return Precondition{};
-    if (if_match != nullptr && if_none_match != nullptr) {
-        const auto first = parse_precondition(if_match, nullptr);
-        if (!first) return first;
-        const auto second = parse_precondition(nullptr, if_none_match);
-        return second ? both_of(*first, *second) : second;
-    }
-    const auto* text = if_match != nullptr ? if_match : if_none_match;
-    const std::string header = if_match != nullptr ? "If-Match" : "If-None-Match";
-    const auto parsed = parse_entity_tags(*text);
-    if (!parsed) return Unfit{header + ": " + parsed.error().why};
-
-    using Kind = Precondition::Kind;
-    if (parsed->any) return Precondition{if_match != nullptr ? Kind::present : Kind::absent, {}};
-    Precondition condition{if_match != nullptr ? Kind::matches : Kind::none_matches, {}};
-    for (const auto& tag : parsed->tags) {
-        const bool counts = if_none_match != nullptr || !tag.weak;
-        if (counts && tag.revision != 0) condition.revisions.push_back(tag.revision);
-    }
-    return condition;
+    auto match = if_match != nullptr ? parse_if_match(*if_match) : Precondition{};
+    if (!match) return Unfit{"If-Match: " + match.error().why};
+    if (if_none_match == nullptr) return match;
+    auto none_match = parse_if_none_match(*if_none_match);
+    if (!none_match) return Unfit{"If-None-Match: " + none_match.error().why};
+    return if_match != nullptr ? both_of(*match, *none_match) : none_match;
 }
 
 }  // namespace gavel::api

@@ -2,7 +2,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "api/names.h"
 #include "base/result.h"
@@ -13,24 +12,10 @@ namespace gavel::api {
 // A key's entity tag is its modify revision in quotes.
 std::string etag(statemachine::Revision revision);
 
-// The value of If-Match or If-None-Match (RFC 9110, sections 8.8.3, 13.1.1 and 13.1.2). Tags that
-// Gavel never gave out are kept only in so far as they match nothing.
-struct EntityTags {
-    struct Tag {
-        bool weak{};
-        statemachine::Revision revision{};
-        bool operator==(const Tag&) const = default;
-    };
-    bool any{};  // "*"
-    std::vector<Tag> tags{};
-
-    // If-Match: a weak tag never matches.
-    bool matches_strongly(statemachine::Revision revision) const;
-    // If-None-Match.
-    bool matches_weakly(statemachine::Revision revision) const;
-    bool operator==(const EntityTags&) const = default;
-};
-Result<EntityTags, Unfit> parse_entity_tags(std::string_view text);
+// These parse the value of If-Match and of If-None-Match (RFC 9110, sections 8.8.3, 13.1.1 and
+// 13.1.2). A tag that Gavel never issued matches nothing, and so does a weak tag in If-Match.
+Result<statemachine::Precondition, Unfit> parse_if_match(std::string_view text);
+Result<statemachine::Precondition, Unfit> parse_if_none_match(std::string_view text);
 
 // What a write demands of the key; null pointers: the header is absent. Both together are refused:
 // a command carries one precondition.

@@ -17,6 +17,7 @@ namespace gavel::api {
 enum class Method : std::uint8_t { get, head, put, post, remove, options, other };
 
 std::string_view to_string(Method method);
+Method parse_method(std::string_view name);
 
 struct Header {
     std::string name{};  // Lower case.
@@ -57,8 +58,6 @@ struct Response {
     bool streamed{};  // GET answers with a stream, so that HEAD has no length to tell.
 
     Response& add(std::string_view name, std::string_view value);
-    // The value of a field that was added; empty when absent.
-    std::string_view field(std::string_view name) const;
     std::string_view content() const { return shared_body.empty() ? body : shared_body.view(); }
 };
 
@@ -72,9 +71,6 @@ inline char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 
 inline bool is_in_any_case(std::string_view text, std::string_view small) {
     return std::ranges::equal(text, small, {}, [](char c) { return lower(c); });
 }
-
-// "Not Found" for 404.
-std::string_view reason_phrase(unsigned status);
 
 inline bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool among(std::span<const std::string_view> names, std::string_view name);

@@ -19,7 +19,8 @@ HEAD = '''# HTTP reference
 
 This page lists every operation, parameter, field and status of the HTTP API. See the
 [HTTP API guide](http-api.md) for conventions and examples, and the [error reference](reference/errors.md)
-for error codes.
+for error codes. Every operation also accepts the headers `If-Cluster` and `Known-Endpoints`, which
+[Choose a member](http-api.md#choose-a-member) describes.
 
 `api/http_reference.py` generates this page from [openapi.yaml](openapi.yaml). Do not edit it by hand.
 '''

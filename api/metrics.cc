@@ -7,24 +7,14 @@
 #include <vector>
 
 #include "alarms/catalogue.h"
-#include "api/access/identity_limits.h"
-#include "api/access/rate_limiter.h"
+#include "api/access/documents.h"
+#include "api/access/limits.h"
 #include "api/process_stats.h"
 #include "api/resources/resources.h"
 #include "api/router.h"
 
 namespace gavel::api {
 namespace {
-
-// Every status Gavel answers with; 0 stands for any other.
-constexpr std::array<unsigned, 31> known_statuses{
-    200, 201, 202, 204, 301, 304, 400, 401, 403, 404, 405, 408, 409, 410, 412, 413,
-    414, 415, 417, 421, 422, 429, 431, 500, 501, 503, 504, 505, 507, 100, 0};
-
-std::size_t position_of(unsigned status) {
-    const auto at = std::find(known_statuses.begin(), known_statuses.end() - 1, status);
-    return static_cast<std::size_t>(at - known_statuses.begin());
-}
 
 // The text format of Prometheus, version 0.0.4.
 class Samples {
@@ -38,9 +28,9 @@ public:
         if (!labels.empty()) text_.append("{").append(labels).append("}");
         text_.append(" ").append(value).append("\n");
     }
-    void one(std::string_view name, std::string_view type, std::string_view help,
-             std::uint64_t value) {
-        head(name, type, help);
+    // By the convention of Prometheus, the name says whether this is a counter.
+    void one(std::string_view name, std::string_view help, std::uint64_t value) {
+        head(name, name.ends_with("_total") ? "counter" : "gauge", help);
         sample(name, "", std::to_string(value));
     }
     void append(const Samples& other) { text_ += other.text_; }
@@ -65,124 +55,122 @@ void write_alarm_counts(Samples& samples, const core::Status& status) {
 }
 
 void write_member(Samples& samples, const core::Status& status) {
-    samples.one("gavel_applied_slot", "gauge",
+    samples.one("gavel_applied_slot",
                 "Last slot of the replicated log that this member has applied to its state.",
                 status.applied);
-    samples.one("gavel_chosen_slot", "gauge",
+    samples.one("gavel_chosen_slot",
                 "Last slot up to which this member knows that every slot of the replicated log is "
                 "committed.",
                 status.chosen);
-    samples.one("gavel_durable_applied_slot", "gauge",
+    samples.one("gavel_durable_applied_slot",
                 "Last applied slot whose resulting state this member has written to disk.",
                 status.durable_applied);
-    samples.one("gavel_ballot_round", "gauge",
+    samples.one("gavel_ballot_round",
                 "Round number of the Paxos ballot that this member follows. It increases with "
                 "leader elections.",
                 status.ballot >> 16U);
     samples.one(
-        "gavel_leader_id", "gauge",
+        "gavel_leader_id",
         "ID of the member that this member considers the leader, or 0 if it knows of no leader.",
         status.leader_id);
-    samples.one("gavel_is_leader", "gauge", "1 if this member is the leader, otherwise 0.",
+    samples.one("gavel_is_leader", "1 if this member is the leader, otherwise 0.",
                 status.role == "leader" ? 1 : 0);
-    samples.one("gavel_ready", "gauge",
+    samples.one("gavel_ready",
                 "1 if this member is ready to serve requests, as reported by /readyz, otherwise 0.",
                 status.ready ? 1 : 0);
-    samples.one("gavel_lacks_majority", "gauge",
+    samples.one("gavel_lacks_majority",
                 "1 if this member has lost quorum (it can reach no leader and too few voters to "
                 "elect one), otherwise 0.",
                 status.lacks_majority ? 1 : 0);
-    samples.one("gavel_epoch", "gauge",
-                "Number of the membership configuration (epoch) that is in effect.", status.epoch);
-    samples.one("gavel_format_level", "gauge",
+    samples.one("gavel_epoch", "Number of the membership configuration (epoch) that is in effect.",
+                status.epoch);
+    samples.one("gavel_format_level",
                 "Format level of the replicated state. It increases when an upgrade is finalised.",
                 status.format_level);
-    samples.one("gavel_members", "gauge",
+    samples.one("gavel_members",
                 "Number of members in the current and pending membership configurations, including "
                 "learners.",
                 status.members.size());
-    samples.one("gavel_sessions", "gauge", "Number of active sessions in the cluster.",
-                status.sessions);
-    samples.one("gavel_keys", "gauge", "Number of keys stored in the cluster.", status.keys);
-    samples.one("gavel_key_bytes", "gauge",
-                "Total size of all keys and their current values, in bytes.", status.key_bytes);
-    samples.one("gavel_lock_waiters", "gauge",
+    samples.one("gavel_sessions", "Number of active sessions in the cluster.", status.sessions);
+    samples.one("gavel_keys", "Number of keys stored in the cluster.", status.keys);
+    samples.one("gavel_key_bytes", "Total size of all keys and their current values, in bytes.",
+                status.key_bytes);
+    samples.one("gavel_lock_waiters",
                 "Number of clients that are waiting for a lock on this member.", status.waiting);
-    samples.one("gavel_log_bytes", "gauge",
-                "Space used by the replicated log on this member, in bytes.", status.log_bytes);
-    samples.one("gavel_log_oldest_slot", "gauge",
+    samples.one("gavel_log_bytes", "Space used by the replicated log on this member, in bytes.",
+                status.log_bytes);
+    samples.one("gavel_log_oldest_slot",
                 "Oldest slot that this member still retains in its replicated log.",
                 status.log_oldest);
-    samples.one("gavel_log_bytes_max", "gauge",
+    samples.one("gavel_log_bytes_max",
                 "Maximum size of the replicated log on this member, in bytes.",
                 status.log_bytes_max);
-    samples.one("gavel_state_bytes", "gauge",
+    samples.one("gavel_state_bytes",
                 "Approximate size of the state on this member's disk, in bytes.",
                 status.state_bytes);
-    samples.one("gavel_state_bytes_max", "gauge",
+    samples.one("gavel_state_bytes_max",
                 "Configured size limit for the state on disk (--state-map-size), in bytes.",
                 status.state_bytes_max);
-    samples.one("gavel_volume_free_bytes", "gauge",
+    samples.one("gavel_volume_free_bytes",
                 "Free disk space on the volume that holds the data directory, in bytes.",
                 status.volume_free_bytes);
-    samples.one("gavel_state_memory_bytes", "gauge",
+    samples.one("gavel_state_memory_bytes",
                 "Estimated memory used by the state on this member, in bytes.",
                 status.state_memory_bytes);
-    samples.one("gavel_state_memory_bytes_max", "gauge",
+    samples.one("gavel_state_memory_bytes_max",
                 "Limit for gavel_state_memory_bytes, in bytes. Above it, writes that grow the "
                 "state are rejected.",
                 status.state_memory_bytes_max);
-    samples.one("gavel_memory_limit_bytes", "gauge",
+    samples.one("gavel_memory_limit_bytes",
                 "Size of the memory limit that this member is closest to reaching, in bytes.",
                 status.memory_limit_bytes);
-    samples.one("gavel_memory_used_bytes", "gauge",
+    samples.one("gavel_memory_used_bytes",
                 "Unreclaimable memory that counts towards gavel_memory_limit_bytes, in bytes.",
                 status.memory_used_bytes);
-    samples.one("gavel_history_floor", "gauge",
+    samples.one("gavel_history_floor",
                 "Revision after which all changes are retained for watches. A watch of a quiet "
                 "prefix can resume from an earlier one.",
                 status.history_floor);
-    samples.one("gavel_idempotency_keys", "gauge",
+    samples.one("gavel_idempotency_keys",
                 "Number of plain (not sequenced) idempotency keys that the cluster retains.",
                 status.idempotency_keys);
-    samples.one("gavel_idempotency_clients", "gauge",
+    samples.one("gavel_idempotency_clients",
                 "Number of client IDs that the cluster retains for sequenced idempotency keys.",
                 status.idempotency_clients);
-    samples.one("gavel_versions", "gauge",
-                "Number of old values and deletions retained in the key history.", status.versions);
-    samples.one("gavel_version_bytes", "gauge",
+    samples.one("gavel_versions", "Number of old values and deletions retained in the key history.",
+                status.versions);
+    samples.one("gavel_version_bytes",
                 "Size of the key history as counted towards its limit, in bytes.",
                 status.version_bytes);
-    samples.one("gavel_versions_floor", "gauge",
+    samples.one("gavel_versions_floor",
                 "Revision from which the key history has every deletion. A quiet prefix can be "
                 "listed at an earlier one.",
                 status.versions_floor);
-    samples.one("gavel_alarms", "gauge", "Total number of active alarms on this member.",
+    samples.one("gavel_alarms", "Total number of active alarms on this member.",
                 status.alarms.size());
     write_alarm_counts(samples, status);
-    samples.one("gavel_elections_total", "counter",
+    samples.one("gavel_elections_total",
                 "Number of leader elections (Paxos ballots) that this member has started.",
                 status.elections);
     samples.one(
-        "gavel_commits_total", "counter",
+        "gavel_commits_total",
         "Number of transactions that this member has durably written to its replicated log.",
         status.commits);
-    samples.one("gavel_proposals_total", "counter", "Number of commands proposed on this member.",
+    samples.one("gavel_proposals_total", "Number of commands proposed on this member.",
                 status.proposals);
-    samples.one("gavel_reads_total", "counter", "Number of reads requested on this member.",
-                status.reads);
-    samples.one("gavel_snapshots_sent_total", "counter",
+    samples.one("gavel_reads_total", "Number of reads requested on this member.", status.reads);
+    samples.one("gavel_snapshots_sent_total",
                 "Number of complete state snapshots sent to other members.", status.snapshots_sent);
-    samples.one("gavel_snapshots_installed_total", "counter",
+    samples.one("gavel_snapshots_installed_total",
                 "Number of state snapshots received from other members and installed.",
                 status.snapshots_installed);
-    samples.one("gavel_snapshots_refused_total", "counter",
+    samples.one("gavel_snapshots_refused_total",
                 "Number of state snapshots from other members that were rejected because they were "
                 "corrupt or did not match their hash.",
                 status.snapshots_refused);
-    samples.one("gavel_snapshot_bytes_sent_total", "counter",
-                "Bytes of snapshot data sent to other members.", status.snapshot_bytes_sent);
-    samples.one("gavel_snapshot_bytes_received_total", "counter",
+    samples.one("gavel_snapshot_bytes_sent_total", "Bytes of snapshot data sent to other members.",
+                status.snapshot_bytes_sent);
+    samples.one("gavel_snapshot_bytes_received_total",
                 "Bytes of snapshot data received from other members.",
                 status.snapshot_bytes_received);
     samples.head("gavel_paxos_messages_sent_total", "counter",
@@ -191,7 +179,7 @@ void write_member(Samples& samples, const core::Status& status) {
         samples.sample("gavel_paxos_messages_sent_total", "kind=\"" + std::string(kind) + '"',
                        std::to_string(count));
     }
-    samples.one("gavel_peer_messages_dropped_total", "counter",
+    samples.one("gavel_peer_messages_dropped_total",
                 "Number of messages to or from other members that were dropped because a network "
                 "or disk queue was full.",
                 status.messages_dropped);
@@ -264,53 +252,51 @@ void write_process(Samples& samples) {
     samples.head("process_cpu_seconds_total", "counter",
                  "Total user and system CPU time used by the process, in seconds.");
     samples.sample("process_cpu_seconds_total", "", std::to_string(process->cpu_seconds));
-    samples.one("process_resident_memory_bytes", "gauge",
+    samples.one("process_resident_memory_bytes",
                 "Resident memory of the process, including memory-mapped files, in bytes.",
                 process->resident_bytes);
-    samples.one("process_virtual_memory_bytes", "gauge",
-                "Virtual address space of the process, in bytes.", process->virtual_bytes);
-    samples.one("process_start_time_seconds", "gauge",
+    samples.one("process_virtual_memory_bytes", "Virtual address space of the process, in bytes.",
+                process->virtual_bytes);
+    samples.one("process_start_time_seconds",
                 "Start time of the process, in seconds since the Unix epoch.", process->started_at);
-    samples.one("process_open_fds", "gauge",
-                "Number of file descriptors that the process has open.", process->open_files);
-    samples.one("process_max_fds", "gauge",
-                "Maximum number of file descriptors that the process can open.",
+    samples.one("process_open_fds", "Number of file descriptors that the process has open.",
+                process->open_files);
+    samples.one("process_max_fds", "Maximum number of file descriptors that the process can open.",
                 process->open_files_max);
-    samples.one("process_threads", "gauge", "Number of threads in the process.", process->threads);
+    samples.one("process_threads", "Number of threads in the process.", process->threads);
 }
 
 void write_http(Samples& samples, const Call& call) {
     const auto& metrics = call.services.metrics;
     write_answers(samples, metrics);
     write_durations(samples, metrics);
-    samples.one("gavel_http_open_connections", "gauge", "Number of open client connections.",
+    samples.one("gavel_http_open_connections", "Number of open client connections.",
                 metrics.connections);
     // OpenMetrics would take this name for that of the next family.
-    samples.one("gavel_http_connections", "gauge",
+    samples.one("gavel_http_connections",
                 "Number of open client connections. Prefer gavel_http_open_connections, because in "
                 "OpenMetrics this name conflicts with gavel_http_connections_total.",
                 metrics.connections);
-    samples.one("gavel_http_connections_total", "counter", "Number of client connections accepted.",
+    samples.one("gavel_http_connections_total", "Number of client connections accepted.",
                 metrics.accepted);
-    samples.one("gavel_http_connections_refused_total", "counter",
+    samples.one("gavel_http_connections_refused_total",
                 "Number of client connections rejected because --max-connections was reached.",
                 metrics.refused);
-    samples.one("gavel_http_received_bytes_total", "counter", "Bytes received from clients.",
+    samples.one("gavel_http_received_bytes_total", "Bytes received from clients.",
                 metrics.bytes_in);
-    samples.one("gavel_http_sent_bytes_total", "counter", "Bytes sent to clients.",
-                metrics.bytes_out);
-    samples.one("gavel_http_waiting", "gauge",
+    samples.one("gavel_http_sent_bytes_total", "Bytes sent to clients.", metrics.bytes_out);
+    samples.one("gavel_http_waiting",
                 "Number of HTTP requests that are waiting for a lock or a change.",
                 call.services.waits.taken());
     samples.one(
-        "gavel_http_answer_bytes", "gauge",
+        "gavel_http_answer_bytes",
         "Bytes of large responses that are buffered because clients have not read them yet.",
         call.services.answers.held());
-    samples.one("gavel_last_backup_timestamp_seconds", "gauge",
-                "Time at which this process last finished sending a backup, in seconds since the "
-                "Unix epoch, or 0 if it has sent none.",
+    samples.one("gavel_last_backup_timestamp_seconds",
+                "Time at which a client last confirmed to this process that it had stored a "
+                "backup, in seconds since the Unix epoch, or 0 if none has.",
                 metrics.backup_ended_at);
-    samples.one("gavel_http_watches", "gauge", "Number of open event streams (watches).",
+    samples.one("gavel_http_watches", "Number of open event streams (watches).",
                 call.services.watches.taken());
     samples.head(
         "gavel_http_watches_cut_total", "counter",
@@ -325,11 +311,11 @@ void write_http(Samples& samples, const Call& call) {
 void write_access(Samples& samples, const Call& call) {
     if (!call.auth.is_enforced) return;
     const RateLimiter& rate_limiter = call.services.rate_limiter;
-    samples.one("gavel_access_refusals_total", "counter",
+    samples.one("gavel_access_refusals_total",
                 "Number of requests denied because of invalid credentials, missing permissions or "
                 "an identity's limits. Present only when access control is enabled.",
                 rate_limiter.refusals);
-    samples.one("gavel_access_anonymous_requests_total", "counter",
+    samples.one("gavel_access_anonymous_requests_total",
                 "Number of requests served without an identity, excluding health probes. Present "
                 "only when access control is enabled.",
                 rate_limiter.anonymous_requests);
@@ -372,11 +358,11 @@ void write_identities(Samples& samples, const Call& call,
 void write_tls(Samples& samples, const Call& call) {
     const auto& status = call.services.options.tls.status;
     if (!status) return;
-    samples.one("gavel_tls_handshakes_total", "counter",
+    samples.one("gavel_tls_handshakes_total",
                 "Number of TLS handshakes with clients. Present only when TLS is configured.",
                 call.services.metrics.handshakes);
     samples.one(
-        "gavel_tls_handshakes_failed_total", "counter",
+        "gavel_tls_handshakes_failed_total",
         "Number of failed TLS handshakes with clients. Present only when TLS is configured.",
         call.services.metrics.handshakes_failed);
     constexpr std::string_view name = "gavel_certificate_expires_seconds";
@@ -440,7 +426,7 @@ Metrics::Metrics(std::size_t routes)
 void Metrics::count(std::size_t route, unsigned status, std::chrono::nanoseconds took,
                     bool asked_to_wait) {
     route = std::min(route, answers_.size() - 1);
-    answers_[route][position_of(status)].fetch_add(1, std::memory_order_relaxed);
+    answers_[route][index_of_status(status)].fetch_add(1, std::memory_order_relaxed);
     durations_.add(Histogram::of_work, took);
     if (asked_to_wait) {
         waits_[route].add(Histogram::of_waits, took);
@@ -452,9 +438,9 @@ void Metrics::count(std::size_t route, unsigned status, std::chrono::nanoseconds
 std::vector<Metrics::Counted> Metrics::answers() const {
     std::vector<Counted> counted;
     for (std::size_t route = 0; route < answers_.size(); ++route) {
-        for (std::size_t i = 0; i < statuses; ++i) {
+        for (std::size_t i = 0; i < http_statuses.size(); ++i) {
             const auto count = answers_[route][i].load(std::memory_order_relaxed);
-            if (count != 0) counted.push_back({route, known_statuses[i], count});
+            if (count != 0) counted.push_back({route, http_statuses[i].code, count});
         }
     }
     return counted;

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "api/statuses.h"
+
 namespace gavel::api {
 
 // Durations by their length. Written by several threads, without a lock.
@@ -64,13 +66,11 @@ public:
     // Watchers cut: their client did not take what it was sent; their HTTP thread fell behind.
     std::atomic<std::uint64_t> watches_cut{};
     std::atomic<std::uint64_t> watches_overrun{};
-    // When the last piece of a backup left, in seconds since 1970. 0: none has.
+    // When a client last confirmed a backup, in seconds since 1970, or 0.
     std::atomic<std::uint64_t> backup_ended_at{};
 
 private:
-    static constexpr std::size_t statuses = 31;
-
-    std::vector<std::array<std::atomic<std::uint64_t>, statuses>> answers_;
+    std::vector<std::array<std::atomic<std::uint64_t>, http_statuses.size()>> answers_;
     Histogram durations_{};
     std::vector<Histogram> work_;
     std::vector<Histogram> waits_;

@@ -52,39 +52,24 @@ std::optional<Unfit> check_segment(std::string_view segment) {
     return std::nullopt;
 }
 
-// Of the segments that end within it; the rest is left in `name`.
-std::optional<Unfit> check_whole_segments(std::string_view& name) {
-    for (auto end = name.find('/'); end != std::string_view::npos; end = name.find('/')) {
-        if (auto unfit = check_segment(name.substr(0, end))) return unfit;
-        name.remove_prefix(end + 1);
+std::optional<Unfit> check_prefix(std::string_view prefix, std::size_t bytes_max) {
+    if (auto unfit = check_line(prefix, bytes_max)) return unfit;
+    // Users of etcd and ZooKeeper are used to a leading slash.
+    if (prefix.starts_with('/'))
+        return Unfit{"must not contain an empty segment; remove the leading slash"};
+    for (auto end = prefix.find('/'); end != std::string_view::npos; end = prefix.find('/')) {
+        if (auto unfit = check_segment(prefix.substr(0, end))) return unfit;
+        prefix.remove_prefix(end + 1);
     }
     return std::nullopt;
 }
 
 std::optional<Unfit> check_segmented_name(std::string_view name, std::size_t bytes_max) {
     if (name.empty()) return Unfit{"must not be empty"};
-    if (auto unfit = check_line(name, bytes_max)) return unfit;
-    // Users of etcd and ZooKeeper are used to a leading slash.
-    if (name.starts_with('/'))
-        return Unfit{"must not contain an empty segment; remove the leading slash"};
+    if (auto unfit = check_prefix(name, bytes_max)) return unfit;
     if (name.ends_with('/'))
         return Unfit{"must not contain an empty segment; remove the trailing slash"};
-    if (auto unfit = check_whole_segments(name)) return unfit;
-    return check_segment(name);
-}
-
-std::optional<Unfit> check_prefix_in_path(std::string_view prefix) {
-    if (prefix.empty()) return Unfit{"must not be empty"};
-    if (auto unfit = check_key_prefix(prefix)) return unfit;
-    return check_whole_segments(prefix);
-}
-
-Result<std::string, Unfit> decode_and_check(std::string_view encoded, NameCheck check) {
-    auto name = percent_decode(encoded);
-    if (!name) return Unfit{"contains a '%' that is not followed by two hexadecimal digits"};
-    if (auto unfit = check(*name)) return *std::move(unfit);
-    // The tag is needed because an Unfit can also be made from a string.
-    return {boost::system::in_place_value, *std::move(name)};
+    return check_segment(name.substr(name.rfind('/') + 1));
 }
 
 }  // namespace
@@ -98,23 +83,31 @@ std::optional<Unfit> check_lock_name(std::string_view name) {
 }
 
 std::optional<Unfit> check_key_prefix(std::string_view prefix) {
-    return check_line(prefix, statemachine::key_name_bytes_max);
+    return check_prefix(prefix, statemachine::key_name_bytes_max);
 }
 
 std::optional<Unfit> check_lock_prefix(std::string_view prefix) {
-    return check_line(prefix, statemachine::name_bytes_max);
+    return check_prefix(prefix, statemachine::name_bytes_max);
 }
 
-Result<std::string, Unfit> decode_key_name(std::string_view encoded) {
-    return decode_and_check(encoded, check_key_name);
+std::optional<Unfit> check_key_or_tree(std::string_view name) {
+    return name.ends_with('/') ? check_key_prefix(name) : check_key_name(name);
 }
 
-Result<std::string, Unfit> decode_lock_name(std::string_view encoded) {
-    return decode_and_check(encoded, check_lock_name);
+std::optional<Unfit> check_consul_key_name(std::string_view name) {
+    return check_line(name, statemachine::key_name_bytes_max);
 }
 
-Result<std::string, Unfit> decode_key_prefix(std::string_view encoded) {
-    return decode_and_check(encoded, check_prefix_in_path);
+std::optional<Unfit> check_prefix_in_path(std::string_view prefix) {
+    return prefix.empty() ? Unfit{"must not be empty"} : check_key_prefix(prefix);
+}
+
+Result<std::string, Unfit> decode_name(std::string_view encoded, NameCheck check) {
+    auto name = percent_decode(encoded);
+    if (!name) return Unfit{"contains a '%' that is not followed by two hexadecimal digits"};
+    if (auto unfit = check(*name)) return *std::move(unfit);
+    // The tag is needed because an Unfit can also be made from a string.
+    return {boost::system::in_place_value, *std::move(name)};
 }
 
 std::optional<Unfit> check_label(std::string_view label) {

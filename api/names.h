@@ -18,17 +18,20 @@ struct Unfit {
 // Writing a key name of more than 400 bytes also needs format level 8, which the core checks.
 std::optional<Unfit> check_key_name(std::string_view name);
 std::optional<Unfit> check_lock_name(std::string_view name);
-// A prefix has the same length and characters as a name, but may be empty or end anywhere.
+// A prefix is the beginning of a valid name. It may be empty, or end anywhere.
 std::optional<Unfit> check_key_prefix(std::string_view prefix);
 std::optional<Unfit> check_lock_prefix(std::string_view prefix);
+// In a path, the prefix must not be empty.
+std::optional<Unfit> check_prefix_in_path(std::string_view prefix);
+// This accepts a key name, or a tree of keys, which is a key name and a slash.
+std::optional<Unfit> check_key_or_tree(std::string_view name);
+// The Consul API can store a key whose name has any segments.
+std::optional<Unfit> check_consul_key_name(std::string_view name);
 
 using NameCheck = std::optional<Unfit> (*)(std::string_view name);
 
-// These percent-decode a part of a path and validate it.
-Result<std::string, Unfit> decode_key_name(std::string_view encoded);
-Result<std::string, Unfit> decode_lock_name(std::string_view encoded);
-// The prefix must not be empty, and a valid name must be able to begin with it.
-Result<std::string, Unfit> decode_key_prefix(std::string_view encoded);
+// Percent-decodes a part of a path and validates it.
+Result<std::string, Unfit> decode_name(std::string_view encoded, NameCheck check);
 
 // A text that people read, for session names and content types: UTF-8 of at most 256 bytes
 // without control characters.

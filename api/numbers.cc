@@ -10,11 +10,8 @@ std::optional<std::uint64_t> parse_number(std::string_view text) {
         return std::nullopt;
     }
     std::uint64_t number = 0;
-    for (const char c : text) {
-        if (c < '0' || c > '9') return std::nullopt;
-        number = number * 10 + static_cast<unsigned>(c - '0');
-    }
-    if (number >= 1ULL << 53U) return std::nullopt;
+    const auto end = std::from_chars(text.begin(), text.end(), number).ptr;
+    if (end != text.end() || number >= 1ULL << 53U) return std::nullopt;
     return number;
 }
 

@@ -76,7 +76,7 @@ struct ServerOptions {
     std::chrono::milliseconds lock_delay_max{60'000};
 
     // The Host header may name these, an IP address or localhost. Any other name may come from a
-    // web page by DNS rebinding. Listeners on loopback always check this.
+    // web page by DNS rebinding. Plaintext and loopback connections always check this.
     std::vector<std::string> hosts{};
     bool checks_host_on_every_listener{};
     // The web sites whose pages may read answers and write, each as an Origin field has it: CORS

@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <span>
 #include <string_view>
+#include <utility>
 
+#include "api/etag.h"
 #include "api/http.h"
 #include "api/resources/resources.h"
-#include "api/write/deduplication.h"
 
 namespace gavel::api {
 namespace {
@@ -16,10 +17,7 @@ using statemachine::Machine;
 // A client may add its lock to every request. Requests that only renew or release the client's own
 // resources are executed anyway; otherwise the lock could not be released.
 bool ignores_lock_header(const Call& call, const Route& route) {
-    if (route.handle == release_lock) {
-        const auto force = call.parameters.flag("force");
-        return !force || !*force;
-    }
+    if (route.handle == release_lock) return !RequestReader(call).flag("force");
     return route.handle == end_session || route.handle == keep_session_alive;
 }
 
@@ -77,6 +75,13 @@ bool has_schema_or_quota(const Machine& state, const Route& route, const std::st
 
 }  // namespace
 
+Result<statemachine::Precondition, Problem> precondition_of(const Call& call) {
+    auto condition =
+        parse_precondition(call.request.header("if-match"), call.request.header("if-none-match"));
+    if (!condition) return Problem{ProblemCode::bad_header, condition.error().why};
+    return *std::move(condition);
+}
+
 std::optional<Problem> reject_unsupported_preconditions(const Call& call, const Route& route) {
     // Ignoring a precondition is harmless for a read, and a keep-alive writes nothing.
     if (route.method == Method::get || route.handle == keep_session_alive) return std::nullopt;
@@ -87,10 +92,7 @@ std::optional<Problem> reject_unsupported_preconditions(const Call& call, const 
     return std::nullopt;
 }
 
-bool only_replaces(const Call& call) {
-    return call.request.header("if-match") != nullptr &&
-           call.services.gateway.level() > statemachine::first_level;
-}
+bool only_replaces(const Call& call) { return call.request.header("if-match") != nullptr; }
 
 Problem nothing_to_replace() {
     return {ProblemCode::precondition_failed, "nothing is configured for this prefix",
@@ -99,12 +101,9 @@ Problem nothing_to_replace() {
 
 void dispatch_to_handler(const CallPtr& call, const Route& route) {
     const bool may_create = route.method == Method::put && route.capture == Route::Capture::prefix;
-    if (!may_create || call->request.header("if-match") == nullptr) return route.handle(call);
-    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
-    const auto check_only = call->parameters.flag("check");
-    if (only_replaces(*call) && !(check_only && *check_only)) return route.handle(call);
-    // The state is read first, because level 1 commands have no such condition and a check has no
-    // command.
+    if (!may_create || !only_replaces(*call)) return route.handle(call);
+    if (!RequestReader(*call).flag("check")) return route.handle(call);
+    // The state is read first, because a check has no command that could carry the condition.
     query(
         call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [&route, prefix = call->name](const Machine& state) {
@@ -112,15 +111,7 @@ void dispatch_to_handler(const CallPtr& call, const Route& route) {
         },
         [&route](const CallPtr& back, bool exists, std::uint64_t) {
             if (exists) return route.handle(back);
-            // The first attempt may have set something that has since been removed. The handler
-            // then repeats its first response.
-            respond_if_repeated(
-                back,
-                [&route](const CallPtr& again, const core::Executed& executed) {
-                    if (executed.repeated) return route.handle(again);
-                    respond(again, to_problem(executed.outcome));
-                },
-                [](const CallPtr& again) { respond(again, nothing_to_replace()); });
+            respond(back, nothing_to_replace());
         });
 }
 

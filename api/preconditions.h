@@ -8,6 +8,9 @@
 
 namespace gavel::api {
 
+// Reads If-Match and If-None-Match.
+Result<statemachine::Precondition, Problem> precondition_of(const Call& call);
+
 // Rejects a write with a precondition or lock header that its route does not support, because the
 // client would otherwise believe that the condition was enforced.
 std::optional<Problem> reject_unsupported_preconditions(const Call& call, const Route& route);

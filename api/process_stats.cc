@@ -22,7 +22,7 @@ std::uint64_t count_open_files() {
     constexpr const char* directory = "/proc/self/fd";
     // Since Linux 6.2 the directory's size is the number of open files. Listing it is slow with
     // many clients.
-    struct stat info {};
+    struct stat info{};
     if (::stat(directory, &info) == 0 && info.st_size > 0)
         return static_cast<std::uint64_t>(info.st_size);
     std::error_code error;

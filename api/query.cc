@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "api/durations.h"
 #include "api/http.h"
-#include "api/numbers.h"
+#include "api/text.h"
 #include "base/hex.h"
 #include "base/utf8.h"
 
@@ -27,6 +26,12 @@ Problem unknown(std::string_view name, std::span<const std::string_view> known) 
 
 }  // namespace
 
+std::optional<std::string> decode_query_part(std::string_view encoded) {
+    std::string text(encoded);
+    std::ranges::replace(text, '+', ' ');
+    return percent_decode(text);
+}
+
 Problem bad_parameter(std::string_view name, std::string_view why) {
     return {ProblemCode::bad_parameter, std::string(name) + ": " + std::string(why)};
 }
@@ -36,12 +41,11 @@ Result<Parameters, Problem> Parameters::parse(std::string_view query,
                                               std::span<const std::string_view> repeatable) {
     Parameters parsed;
     while (!query.empty()) {
-        const auto part = query.substr(0, query.find('&'));
-        query.remove_prefix(std::min(part.size() + 1, query.size()));
+        const auto part = take_part(query, '&');
         if (part.empty()) continue;
         const auto equals = std::min(part.find('='), part.size());
-        auto name = percent_decode(part.substr(0, equals));
-        auto value = percent_decode(equals < part.size() ? part.substr(equals + 1) : "");
+        auto name = decode_query_part(part.substr(0, equals));
+        auto value = decode_query_part(equals < part.size() ? part.substr(equals + 1) : "");
         if (!name || !value || !valid_utf8(*name) || !valid_utf8(*value)) {
             return Problem{ProblemCode::bad_parameter,
                            "the query string must be percent-encoded UTF-8"};
@@ -74,42 +78,6 @@ std::vector<std::string> Parameters::all(std::string_view name) const {
         if (given.name == name) values.push_back(given.value);
     }
     return values;
-}
-
-Result<bool, Problem> Parameters::flag(std::string_view name) const {
-    const auto* value = find(name);
-    // Python writes True.
-    if (value == nullptr || lower(*value) == "false") return false;
-    if (lower(*value) == "true" || value->empty()) return true;
-    return bad_parameter(name, "must be true or false");
-}
-
-Result<bool, Problem> Parameters::permission(std::string_view name) const {
-    const auto* given = look_up(name);
-    if (given != nullptr && given->has_equals && given->value.empty()) {
-        return bad_parameter(name, "must be true or false, but the value after '=' is empty");
-    }
-    return flag(name);
-}
-
-Result<std::optional<std::uint64_t>, Problem> Parameters::number(std::string_view name) const {
-    const auto* value = find(name);
-    if (value == nullptr) return std::optional<std::uint64_t>();
-    const auto number = parse_number(*value);
-    if (!number) return bad_parameter(name, "must be a non-negative integer below 2^53");
-    return number;
-}
-
-Result<std::optional<std::chrono::milliseconds>, Problem> Parameters::duration(
-    std::string_view name, std::chrono::milliseconds longest) const {
-    const auto* value = find(name);
-    if (value == nullptr) return std::optional<std::chrono::milliseconds>();
-    const auto duration = parse_duration(*value);
-    if (!duration) return bad_parameter(name, "must be a duration such as 250ms, 15s or 2m");
-    if (*duration > longest) {
-        return bad_parameter(name, "must not be longer than " + format_duration(longest));
-    }
-    return duration;
 }
 
 }  // namespace gavel::api

@@ -11,7 +11,8 @@
 
 namespace gavel::api {
 
-// The parameters of a request's query, decoded, in the order given.
+// The parameters of a request's query, decoded, in the order given. RequestReader reads them
+// as flags, numbers and durations.
 class Parameters {
 public:
     // Refuses names that are not among `known`, repeats of those not among `repeatable`, texts that
@@ -24,16 +25,6 @@ public:
     std::vector<std::string> all(std::string_view name) const;
     bool empty() const { return given_.empty(); }
 
-    // The typed ones: the default (or none) when absent, a problem when present but unfit.
-    Result<bool, Problem> flag(std::string_view name) const;  // true, false, or nothing for true
-    // The same for what lets more be done. "name=" gives no permission: that is what a shell makes
-    // of a variable that is not set.
-    Result<bool, Problem> permission(std::string_view name) const;
-    Result<std::optional<std::uint64_t>, Problem> number(std::string_view name) const;
-    Result<std::optional<std::chrono::milliseconds>, Problem> duration(
-        std::string_view name, std::chrono::milliseconds longest) const;
-
-private:
     struct Given {
         std::string name{};
         std::string value{};
@@ -41,8 +32,12 @@ private:
     };
     const Given* look_up(std::string_view name) const;
 
+private:
     std::vector<Given> given_{};
 };
+
+// Standard encoders of queries write a space as '+' (WHATWG URL, section 5.1).
+std::optional<std::string> decode_query_part(std::string_view encoded);
 
 Problem bad_parameter(std::string_view name, std::string_view why);
 

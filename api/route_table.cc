@@ -17,21 +17,24 @@ constexpr std::string_view locks_list[] = {"consistency", "min_revision", "limit
 constexpr std::string_view keys_list[] = {"consistency", "min_revision", "limit",
                                           "cursor",      "prefix",       "keys_only",
                                           "revision",    "delimiter",    "values"};
-constexpr std::string_view key_history[] = {"consistency", "min_revision", "limit", "cursor",
-                                            "key",         "from",         "to",    "keys_only"};
+constexpr std::string_view key_history[] = {
+    "consistency", "min_revision", "limit", "cursor", "key", "from", "to", "keys_only", "values"};
 constexpr std::string_view trials[] = {"dry_run"};
 constexpr std::string_view acquire[] = {"wait", "ttl", "leave_after"};
 constexpr std::string_view release[] = {"session", "token",  "force",
                                         "reason",  "author", "ask_first"};
+constexpr std::string_view session_end[] = {"force", "reason", "author", "ask_first"};
 constexpr std::string_view explain[] = {"consistency", "min_revision", "token", "session"};
-constexpr std::string_view key_read[] = {"consistency", "min_revision", "meta", "wait", "revision"};
+constexpr std::string_view key_read[] = {"consistency", "min_revision", "meta",
+                                         "wait",        "revision",     "values"};
 constexpr std::string_view key_put[] = {"session"};
-constexpr std::string_view key_remove[] = {"recursive"};
+constexpr std::string_view key_remove[] = {"recursive", "dry_run"};
 constexpr std::string_view watches[] = {"prefix",        "key",         "locks",    "members",
                                         "since",         "snapshot",    "wait",     "values",
                                         "last_event_id", "consistency", "heartbeat"};
-constexpr std::string_view streams[] = {"prefix", "key",      "locks",         "members",
-                                        "since",  "snapshot", "last_event_id", "heartbeat"};
+constexpr std::string_view streams[] = {"prefix",      "key",      "locks",         "members",
+                                        "since",       "snapshot", "last_event_id", "heartbeat",
+                                        "consistency", "values"};
 constexpr std::string_view encoded[] = {"values"};
 constexpr std::string_view watches_many[] = {"prefix", "key", "locks"};
 constexpr std::string_view pulses[] = {"prefix", "key", "locks", "lock", "session", "members"};
@@ -41,7 +44,7 @@ constexpr std::string_view forced[] = {"force"};
 constexpr std::string_view schema_set[] = {"check", "force"};
 constexpr std::string_view probes[] = {"verbose"};
 constexpr std::string_view one_key[] = {"key"};
-constexpr std::string_view at_once[] = {"now"};
+constexpr std::string_view revokes[] = {"now", "ask_first"};
 constexpr std::string_view token_pages[] = {"consistency", "min_revision", "limit", "cursor",
                                             "identity"};
 constexpr std::string_view question[] = {"consistency", "min_revision", "identity",
@@ -76,6 +79,7 @@ constexpr std::array rows{
         .with_parameters(explain),
     Route(remove, "/v1/config/{key*}", delete_key, any_caller, consumes::write)
         .with_parameters(key_remove)
+        .with_trees()
         .with_conditions(conditional),
     Route(post, "/v1/transactions", transact, any_caller, writes_keys)
         .with_parameters(encoded)
@@ -87,7 +91,8 @@ constexpr std::array rows{
     Route(get, "/v1/sessions", list_sessions, any_caller, consumes::nothing).with_parameters(pages),
     Route(get, "/v1/sessions/{id}", get_session, any_caller, consumes::nothing)
         .with_parameters(reads),
-    Route(remove, "/v1/sessions/{id}", end_session, releases, consumes::write),
+    Route(remove, "/v1/sessions/{id}", end_session, releases, consumes::write)
+        .with_parameters(session_end),
     // A web page that is closing can send only a POST.
     Route(post, "/v1/sessions/{id}/end", end_session, releases, consumes::write),
     Route(get, "/v1/locks", list_locks, any_caller, consumes::nothing).with_parameters(locks_list),
@@ -129,8 +134,12 @@ constexpr std::array rows{
     Route(post, "/v1/leader", hand_leadership_over, controls_cluster, consumes::nothing)
         .with_parameters(forced)
         .with_body(),
-    Route(post, "/v1/upgrade", upgrade, controls_cluster, consumes::write).with_parameters(trials),
+    Route(post, "/v1/upgrade", upgrade, controls_cluster, consumes::write)
+        .with_parameters(trials)
+        .idempotent(),
+    Route(remove, "/v1/lock-pause", resume_locks, operators_only, consumes::write),
     Route(get, "/v1/backup", get_backup, backs_up, consumes::backup).with_parameters(reads),
+    Route(post, "/v1/backup/confirm", confirm_backup, confirms_backup, consumes::nothing),
 
     // Schemas, quotas and history.
     Route(get, "/v1/schemas", list_schemas, reads_schemas, consumes::nothing)
@@ -159,7 +168,7 @@ constexpr std::array rows{
     Route(get, "/v1/access/policies/{name}", get_policy, operators_only, consumes::nothing)
         .with_parameters(reads),
     Route(put, "/v1/access/policies/{name}", set_policy, operators_only, consumes::write)
-        .with_parameters(at_once)
+        .with_parameters(revokes)
         .with_body()
         .with_conditions(tagged),
     Route(remove, "/v1/access/policies/{name}", remove_policy, operators_only, consumes::write)
@@ -169,31 +178,33 @@ constexpr std::array rows{
     Route(get, "/v1/access/identities/{name}", get_identity, operators_only, consumes::nothing)
         .with_parameters(reads),
     Route(put, "/v1/access/identities/{name}", set_identity, operators_only, consumes::write)
-        .with_parameters(at_once)
+        .with_parameters(revokes)
         .with_body()
         .with_conditions(tagged),
     Route(remove, "/v1/access/identities/{name}", remove_identity, operators_only, consumes::write)
-        .with_parameters(at_once)
+        .with_parameters(revokes)
         .with_conditions(tagged),
     Route(get, "/v1/access/tokens", list_tokens, operators_only, consumes::nothing)
         .with_parameters(token_pages),
     Route(post, "/v1/access/tokens", create_token, operators_only, issues_token).with_body(),
     Route(remove, "/v1/access/tokens/{id}", revoke_token, operators_only, consumes::write)
-        .with_parameters(at_once),
+        .with_parameters(revokes),
     Route(post, "/v1/access/invitations", invite_member, writes_members, consumes::write)
         .with_body(),
     Route(post, "/v1/access/rotate", rotate_token, any_caller, issues_token).with_body(),
-    Route(post, "/v1/access/sign-in", sign_in, public_access, issues_token).with_body(),
+    Route(post, "/v1/access/sign-in", sign_in, public_access, issues_token)
+        .with_body()
+        .idempotent(),
     Route(get, "/v1/access/issuers", list_issuers, operators_only, consumes::nothing)
         .with_parameters(pages),
     Route(get, "/v1/access/issuers/{name}", get_issuer, operators_only, consumes::nothing)
         .with_parameters(reads),
     Route(put, "/v1/access/issuers/{name}", put_issuer, operators_only, consumes::write)
-        .with_parameters(at_once)
+        .with_parameters(revokes)
         .with_body()
         .with_conditions(tagged),
     Route(remove, "/v1/access/issuers/{name}", delete_issuer, operators_only, consumes::write)
-        .with_parameters(at_once)
+        .with_parameters(revokes)
         .with_conditions(tagged),
 
     // Monitoring, documents and the web UI.

@@ -1,14 +1,16 @@
 #include "api/router.h"
 
-#include <algorithm>
 #include <optional>
 
 #include "api/access/authorisation.h"
-#include "api/consul/routes.h"
+#include "api/cluster_contact.h"
+#include "api/consul/handlers.h"
 #include "api/names.h"
 #include "api/preconditions.h"
 #include "api/resources/resources.h"
 #include "api/server/door.h"
+#include "api/text.h"
+#include "api/write/deduplication.h"
 
 namespace gavel::api {
 namespace {
@@ -66,27 +68,23 @@ void refuse_path(const CallPtr& call) {
 
 // Whether a list of codings (RFC 9110, section 8.4) leaves the body as it is.
 bool is_identity(std::string_view codings) {
-    constexpr std::string_view blanks = " \t";
     while (!codings.empty()) {
-        const auto end = std::min(codings.find(','), codings.size());
-        auto coding = codings.substr(0, end);
-        codings.remove_prefix(std::min(end + 1, codings.size()));
-        coding.remove_prefix(std::min(coding.find_first_not_of(blanks), coding.size()));
-        coding = coding.substr(0, coding.find_last_not_of(blanks) + 1);
+        const auto coding = trimmed(take_part(codings, ','));
         if (!coding.empty() && lower(coding) != "identity") return false;
     }
     return true;
 }
 
-Result<std::string, Unfit> decode_captured(const Route& route, std::string_view captured) {
-    if (route.capture == Capture::prefix) return decode_key_prefix(captured);
-    return route.called == "key" ? decode_key_name(captured) : decode_lock_name(captured);
+NameCheck name_check_of(const Route& route) {
+    if (route.capture == Capture::prefix) return check_prefix_in_path;
+    if (route.takes_tree) return check_key_or_tree;
+    return route.called == "key" ? check_key_name : check_lock_name;
 }
 
 // What every route demands. A problem, or the call is ready for its resource.
 std::optional<Problem> prepare(Call& call, const Route& route, std::string_view captured) {
     if (route.capture == Capture::rest || route.capture == Capture::prefix) {
-        auto name = decode_captured(route, captured);
+        auto name = decode_name(captured, name_check_of(route));
         if (!name) {
             return Problem{ProblemCode::bad_name,
                            std::string(route.called) + ": " + name.error().why};
@@ -110,6 +108,9 @@ std::optional<Problem> prepare(Call& call, const Route& route, std::string_view 
         return Problem{.code = ProblemCode::unsupported_encoding,
                        .detail = "Content-Encoding is not supported; send the body uncompressed",
                        .fields = "Accept-Encoding: identity\r\n"};
+    }
+    if (route.takes_idempotency_key) {
+        if (auto problem = validate_idempotency_key(call)) return problem;
     }
     return reject_unsupported_preconditions(call, route);
 }
@@ -137,6 +138,7 @@ void dispatch(const CallPtr& call) {
         if (!captured) continue;
         call->route = i;
         call->auth.route = &table[i];
+        if (const auto problem = check_cluster(*call)) return respond(call, *problem);
         if (const auto problem = prepare(*call, table[i], *captured)) {
             return respond(call, *problem);
         }

@@ -32,6 +32,14 @@ std::optional<in6_addr> ipv6_of(std::string_view host) {
     return ip;
 }
 
+// A URL writes the percent sign before a zone as %25 (RFC 6874). Returns the position of such a 25.
+std::optional<std::size_t> zone_escape_in(std::string_view host) {
+    const std::size_t at = host.find('%');
+    if (at == std::string_view::npos) return std::nullopt;
+    const std::string_view zone = host.substr(at + 1);
+    return zone.size() > 2 && zone.starts_with("25") ? std::optional(at + 1) : std::nullopt;
+}
+
 std::weak_ordering compare_hosts(std::string_view one, std::string_view other) {
     const auto folded = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
     return std::lexicographical_compare_three_way(
@@ -76,12 +84,16 @@ Result<Address, ConfigError> parse_address(std::string_view text, std::uint16_t 
     if (error != std::errc{} || end != digits.data() + digits.size() || port < port_min) {
         return bad("the port must be a number from " + std::to_string(port_min) + " to 65535");
     }
-    return Address{std::string(host), port};
+    Address address{std::string(host), port};
+    if (const auto at = zone_escape_in(host)) address.host.erase(*at, 2);
+    return address;
 }
 
 std::string to_string(const Address& address) {
-    const bool v6 = address.host.find(':') != std::string::npos;
-    return (v6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
+    std::string host = address.host;
+    if (const auto at = zone_escape_in(host)) host.insert(*at, "25");
+    const bool v6 = host.find(':') != std::string::npos;
+    return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(address.port);
 }
 
 bool is_loopback(const Address& address) {

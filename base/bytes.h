@@ -8,8 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/prefetch.h"
-
 namespace gavel {
 
 // An immutable run of bytes, shared by whoever holds a copy: a command travels from the socket to
@@ -48,9 +46,6 @@ public:
     operator std::string_view() const { return view(); }  // NOLINT(google-explicit-constructor)
     std::size_t size() const { return head_ != nullptr ? head_->size : 0; }
     bool empty() const { return head_ == nullptr; }
-    // Its first bytes are needed soon. Even to ask for its size would wait for them.
-    [[gnu::always_inline]] void prefetch() const { gavel::prefetch(head_, 256); }
-    [[gnu::always_inline]] void prefetch_head() const { gavel::prefetch(head_, sizeof(Head)); }
 
     friend bool operator==(const Bytes& a, const Bytes& b) {
         return a.head_ == b.head_ || a.view() == b.view();

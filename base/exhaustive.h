@@ -3,6 +3,7 @@
 #include <concepts>
 #include <cstddef>
 #include <string_view>
+#include <utility>
 
 // These checks make the compiler point to the code that does not yet handle a new field, enumerator
 // or alternative.
@@ -13,14 +14,12 @@ namespace exhaustive_detail {
 struct AnyField {
     template <class T>
     operator T() const {
-        __builtin_unreachable();
+        std::unreachable();
     }  // The operator is never called; only its type is used.
 };
 
 template <class Struct, class... Fields>
-concept TakesFields = requires {
-    Struct{Fields{}...};
-};
+concept TakesFields = requires { Struct{Fields{}...}; };
 
 template <class Struct, class... Fields>
 constexpr std::size_t count_fields() {
@@ -50,7 +49,8 @@ inline constexpr std::size_t fields_of = exhaustive_detail::count_fields<Struct>
 // Is true if no enumerator follows this one.
 template <auto value>
 inline constexpr bool is_last_enumerator =
-    !exhaustive_detail::is_enumerator<static_cast<decltype(value)>(static_cast<int>(value) + 1)>();
+    !exhaustive_detail::is_enumerator<static_cast<decltype(value)>(std::to_underlying(value) +
+                                                                   1)>();
 
 // Lets a visitor list the alternatives that it treats alike. A catch-all overload would silently
 // accept a new one.

@@ -1,21 +1,14 @@
 #include "base/hex.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_cat.h>
+
 #include <charconv>
 
 namespace gavel {
 
-namespace {
-
-constexpr std::string_view lower_hex_digits = "0123456789abcdef";
-
-}  // namespace
-
 std::string hex(std::uint64_t number, std::size_t digits) {
-    std::string text(digits, '0');
-    for (auto at = text.rbegin(); at != text.rend(); ++at, number >>= 4U) {
-        *at = lower_hex_digits[number & 15U];
-    }
-    return text;
+    return absl::StrCat(absl::Hex(number, absl::kZeroPad16)).erase(0, 16 - digits);
 }
 
 std::optional<std::uint64_t> parse_hex(std::string_view text) {
@@ -40,16 +33,12 @@ bool is_lower_hex(std::string_view text) {
 std::string percent_encode(std::string_view text) {
     constexpr std::string_view unreserved =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~/";
-    constexpr std::string_view digits = "0123456789ABCDEF";
     std::string encoded;
     for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (unreserved.find(c) != std::string_view::npos) {
+        if (unreserved.contains(c)) {
             encoded += c;
         } else {
-            encoded += '%';
-            encoded += digits[byte >> 4U];
-            encoded += digits[byte & 15U];
+            encoded += '%' + absl::AsciiStrToUpper(hex(static_cast<unsigned char>(c), 2));
         }
     }
     return encoded;

@@ -1,5 +1,7 @@
 #include "base/manual_page.h"
 
+#include <absl/strings/ascii.h>
+
 namespace gavel {
 
 namespace {
@@ -43,10 +45,7 @@ std::string in_quotes(std::string_view text) {
 }  // namespace
 
 ManualPage::ManualPage(const Title& title) {
-    std::string upper(title.name);
-    for (char& c : upper) {
-        if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-    }
+    const std::string upper = absl::AsciiStrToUpper(std::string(title.name));
     text_ = ".TH " + in_quotes(upper) + " " + std::to_string(title.section) + " " + "\"" +
             std::string(title.date) + "\" " + in_quotes(title.version) + " \"Gavel\"\n.SH NAME\n" +
             escape(title.name, true) + " \\- " + escape(title.summary, false) + "\n";

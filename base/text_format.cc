@@ -1,7 +1,10 @@
 #include "base/text_format.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
+#include <absl/time/time.h>
+
 #include <array>
-#include <ctime>
 #include <sstream>
 
 #include "base/utf8.h"
@@ -34,23 +37,24 @@ std::string count_text(std::uint64_t count, const std::string& noun) {
     return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
 }
 
-std::string format_utc(std::chrono::sys_seconds time, const char* format) {
-    const std::time_t seconds = time.time_since_epoch().count();
-    std::tm parts{};
-    ::gmtime_r(&seconds, &parts);
-    std::array<char, 64> text{};
-    return {text.data(), std::strftime(text.data(), text.size(), format, &parts)};
+std::string format_utc(UtcTime time, const char* format) {
+    return absl::FormatTime(format, absl::FromUnixMillis(time.time_since_epoch().count()),
+                            absl::UTCTimeZone());
+}
+
+std::optional<UtcTime> parse_utc(std::string_view text, const char* format) {
+    absl::Time parsed;
+    if (!absl::ParseTime(format, {text.data(), text.size()}, &parsed, nullptr)) return std::nullopt;
+    const UtcTime time(absl::ToChronoMilliseconds(parsed - absl::UnixEpoch()));
+    return format_utc(time, format) == text ? std::optional(time) : std::nullopt;
 }
 
 std::vector<std::string> split_list(std::string_view text) {
-    constexpr std::string_view blanks = " \t\r\n";
-    std::vector<std::string> entries;
-    while (!text.empty()) {
-        const auto comma = text.find(',');
-        std::string& entry = entries.emplace_back(text.substr(0, comma));
-        entry.erase(entry.find_last_not_of(blanks) + 1).erase(0, entry.find_first_not_of(blanks));
-        text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
-    }
+    if (text.empty()) return {};
+    std::vector<std::string> entries =
+        absl::StrSplit(absl::string_view(text.data(), text.size()), ',');
+    if (entries.back().empty()) entries.pop_back();  // The list may end with a comma.
+    for (std::string& entry : entries) absl::StripAsciiWhitespace(&entry);
     return entries;
 }
 

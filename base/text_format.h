@@ -19,8 +19,12 @@ std::string size_text(std::uint64_t bytes);
 // Formats a count with a noun that has a regular plural, such as "1 key" or "2 keys".
 std::string count_text(std::uint64_t count, const std::string& noun);
 
-// Formats a time in UTC with a strftime() format. The result must be shorter than 64 bytes.
-std::string format_utc(std::chrono::sys_seconds time, const char* format);
+using UtcTime = std::chrono::sys_time<std::chrono::milliseconds>;
+
+// Formats a time in UTC. The format is that of absl::FormatTime().
+std::string format_utc(UtcTime time, const char* format);
+// Accepts only what format_utc() writes with the same format.
+std::optional<UtcTime> parse_utc(std::string_view text, const char* format);
 
 // Joins a range of strings. Empty strings at its beginning are left out.
 template <class Strings>

@@ -10,7 +10,7 @@ constexpr std::string_view traceparent_format =
 constexpr std::string_view lower_hex = "0123456789abcdef";
 
 bool matches_format(char given, char wanted) {
-    return wanted == 'x' ? lower_hex.find(given) != std::string_view::npos : given == wanted;
+    return wanted == 'x' ? lower_hex.contains(given) : given == wanted;
 }
 
 bool is_zero(std::string_view id) { return id.find_first_not_of('0') == std::string_view::npos; }

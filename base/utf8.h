@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -10,6 +11,13 @@ namespace gavel {
 // empty or does not begin with valid UTF-8.
 std::size_t utf8_length(std::string_view text);
 bool valid_utf8(std::string_view text);
+
+inline constexpr std::string_view utf8_byte_order_mark = "\xEF\xBB\xBF";
+
+// Returns the text of a file without its byte-order mark, or nothing if it is not UTF-8 or contains
+// NUL. In that case, `not_utf8_text` completes a sentence that begins with the file's name.
+std::optional<std::string> as_utf8(std::string_view bytes);
+inline constexpr const char* not_utf8_text = "is not UTF-8 text; save it as UTF-8";
 
 // Returns whether a text may be cut before this byte.
 inline bool starts_character(char byte) {

@@ -6,7 +6,6 @@
 #include <fstream>
 
 #include "base/address.h"
-#include "bench/grpc.h"
 #include "bench/scenario.h"
 
 namespace gavel::bench {
@@ -16,7 +15,7 @@ namespace {
 // As they were typed, before they have a type.
 struct Typed {
     std::vector<std::string> endpoints{"127.0.0.1:7400"};
-    double duration_s{5}, warmup_s{1}, kill_after_s{1}, session_ttl_s{15}, slow_s{};
+    double duration_s{5}, warmup_s{1}, kill_after_s{1}, session_ttl_s{15};
     double lock_interval_s{10};
     std::string idempotency{"sequenced"};
     std::string authorization_file{};
@@ -52,7 +51,7 @@ void add_what_to_run(CLI::App& app, Options& options, Typed& typed) {
         ->required()
         ->check(is_scenario);
     app.add_option("--backend", options.backend, "what is under load")
-        ->check(CLI::IsMember({"gavel", "etcd", "consul", "zookeeper"}))
+        ->check(CLI::IsMember({"gavel", "etcd", "zookeeper"}))
         ->capture_default_str();
     app.add_option("--endpoint", typed.endpoints,
                    "ADDRESS:PORT, repeatable; clients are spread over all")
@@ -82,6 +81,7 @@ void add_what_to_run(CLI::App& app, Options& options, Typed& typed) {
     app.add_flag("--shared-session", options.shared_session,
                  "a client of Gavel takes all its locks in one session; default: each lock has\n"
                  "its own, as in the client libraries");
+    app.add_flag("--watched", options.watched, "one more client watches all keys during the load");
     app.add_flag("--json", options.json, "instead of the table");
 }
 
@@ -95,12 +95,6 @@ void add_how_much(CLI::App& app, Options& options, Typed& typed) {
     app.add_option("--warmup", typed.warmup_s, "before it, not counted")
         ->transform(as_seconds)
         ->capture_default_str();
-    app.add_option("--slow", typed.slow_s,
-                   "with --json: list when each longer operation began and ended, in seconds of\n"
-                   "CLOCK_MONOTONIC; not for watch, sessions, fleet and failover")
-        ->transform(as_seconds)
-        ->check(CLI::Range(0.001, 3'600.0))
-        ->needs("--json");
     app.add_option("--value-size", options.value_size, "bytes")
         ->check(CLI::Range(1, 1 << 20))
         ->capture_default_str();
@@ -109,21 +103,9 @@ void add_how_much(CLI::App& app, Options& options, Typed& typed) {
         ->capture_default_str();
     app.add_option("--seed", options.seed, "of the order of keys")->capture_default_str();
     app.add_flag("!--no-prepare", options.prepare, "put and get: the keys are there already");
-    app.add_option("--ahead", options.ahead,
-                   "watch: how many puts may be on their way to watchers; 1: the next is put when\n"
-                   "all have seen the last one")
-        ->check(CLI::Range(1, 10'000))
-        ->capture_default_str();
-    app.add_option("--sessions", options.sessions, "sessions: how many; --clients carry them")
-        ->check(CLI::Range(1, 200'000))
-        ->capture_default_str();
-    app.add_option("--session-locks", options.session_locks, "sessions: what each holds")
-        ->check(CLI::Range(0, 4'096))
-        ->capture_default_str();
     app.add_option("--session-ttl", typed.session_ttl_s, "a third of it is between keep-alives")
         ->transform(as_seconds)
         ->capture_default_str();
-    app.add_flag("--abandon", options.abandon, "sessions: leave them to lapse");
     app.add_option("--kill-pid", options.kill_pid, "failover: killed with -9")
         ->check(CLI::PositiveNumber);
     app.add_flag("--kill-stops", options.kill_stops,
@@ -152,7 +134,6 @@ void convert(const Typed& typed, Options& options) {
     };
     options.duration = ms(typed.duration_s);
     options.warmup = ms(typed.warmup_s);
-    options.slow = ms(typed.slow_s);
     options.kill_after = ms(typed.kill_after_s);
     options.session_ttl = ms(typed.session_ttl_s);
     options.lock_interval = ms(typed.lock_interval_s);
@@ -164,10 +145,13 @@ void convert(const Typed& typed, Options& options) {
         options.endpoints.push_back(parse_endpoint(endpoint));
         options.endpoints.back().authorization = authorization;
     }
-    if (typed.tls.authorities.path.empty()) return;
+    const bool has_tls = !typed.tls.authorities.path.empty();
+    if (options.backend != "gavel" && (has_tls || !authorization.empty())) {
+        throw CLI::ValidationError("--ca and --authorization-file need --backend gavel");
+    }
+    if (!has_tls) return;
     const auto keyring = tls::Keyring::open({.setup = typed.tls});
     if (!keyring) throw CLI::ValidationError(keyring.error().what);
-    if (options.backend == "etcd") offer_http2(**keyring);
     for (Endpoint& endpoint : options.endpoints) endpoint.keyring = *keyring;
 }
 
@@ -179,7 +163,7 @@ Arguments parse_arguments(int argc, char** argv) {
     CLI::App app{
         "Load on a cluster of gaveld, or of a peer to compare with.\n"
         "Scenarios: put, get, get-stale, lock, handoff, shared, semaphore, transact, get-past,\n"
-        "ephemeral, watch, fill, sessions, fleet, failover."};
+        "ephemeral, watch, fill, fleet, failover."};
     add_what_to_run(app, arguments.options, typed);
     add_how_much(app, arguments.options, typed);
     try {

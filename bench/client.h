@@ -56,10 +56,6 @@ public:
     virtual void end_session(Done done) = 0;
     virtual std::string session() const = 0;
     virtual void keep_alive(std::string_view session, Done done) = 0;
-    // One of many sessions that this connection opened, each with locks of its own; where a service
-    // has such.
-    virtual void end_session(std::string_view session, Done done);
-    virtual void lock_another(std::uint64_t number, Done done);
 
     // Of what a service does not have this is the answer.
     static constexpr int unsupported = 501;
@@ -87,7 +83,6 @@ inline constexpr std::int64_t session_ttl_s = 15;
 
 std::unique_ptr<Client> make_gavel_client(Client::Setup setup);
 std::unique_ptr<Client> make_etcd_client(Client::Setup setup);
-std::unique_ptr<Client> make_consul_client(Client::Setup setup);
 std::unique_ptr<Client> make_zookeeper_client(Client::Setup setup);
 
 // A value of printable bytes.

@@ -29,9 +29,8 @@ public:
         : setup_(std::move(setup)), grpc_(setup_.io), value_(make_value(setup_.value_size)) {}
 
     void open(Done done) override {
-        grpc_.open(setup_.endpoint, [done = std::move(done)](bool open) {
-            done({open, open ? 200 : 0, 0});
-        });
+        grpc_.open(setup_.endpoint,
+                   [done = std::move(done)](bool open) { done({open, open ? 200 : 0, 0}); });
     }
     void close() override { grpc_.close(); }
 
@@ -94,9 +93,7 @@ public:
             [this, event = std::move(event)](std::string_view response) {
                 on_watch_response(response, event);
             },
-            [this](std::optional<int> status, auto) {
-                done_({false, -status.value_or(0), 0});
-            });
+            [this](std::optional<int> status, auto) { done_({false, -status.value_or(0), 0}); });
     }
 
 private:

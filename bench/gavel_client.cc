@@ -77,16 +77,6 @@ public:
         send(HttpRequest("POST", target, host_), std::move(done));
     }
 
-    void end_session(std::string_view session, Done done) override {
-        send(HttpRequest("DELETE", "/v1/sessions/" + std::string{session}, host_), std::move(done));
-    }
-
-    void lock_another(std::uint64_t number, Done done) override {
-        send(HttpRequest("PUT", lock_ + "/" + std::to_string(number), host_,
-                         R"({"session":")" + session_ + R"("})"),
-             std::move(done));
-    }
-
     void lock(Done done) override { acquire("", std::move(done)); }
 
     void unlock(Done done) override {

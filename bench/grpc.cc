@@ -1,7 +1,6 @@
 #include "bench/grpc.h"
 
 #include <nghttp2/nghttp2.h>
-#include <openssl/ssl.h>
 
 #include <algorithm>
 #include <array>
@@ -109,9 +108,7 @@ GrpcConnection::GrpcConnection(boost::asio::io_context& io)
     : io_(io), connection_(io, *this), session_(nullptr, nghttp2_session_del) {}
 
 void GrpcConnection::open(const Endpoint& endpoint, Opened opened) {
-    scheme_ = endpoint.keyring ? "https" : "http";
     authority_ = host_of(endpoint);
-    token_ = endpoint.authorization;
     opened_ = std::move(opened);
     finished_ = nullptr;
     connection_.open(endpoint);
@@ -156,15 +153,14 @@ void GrpcConnection::start(std::string_view method, std::string_view request) {
     unsent_.append(request);
 
     const std::array fields{http2_field(":method", "POST"),
-                            http2_field(":scheme", scheme_),
+                            http2_field(":scheme", "http"),
                             http2_field(":path", method),
                             http2_field(":authority", authority_),
                             http2_field("content-type", "application/grpc"),
-                            http2_field("te", "trailers"),
-                            http2_field("token", token_)};
+                            http2_field("te", "trailers")};
     const nghttp2_data_provider body{{}, Callbacks::read_request};
-    stream_id_ = nghttp2_submit_request(session_.get(), nullptr, fields.data(),
-                                        fields.size() - (token_.empty() ? 1 : 0), &body, nullptr);
+    stream_id_ = nghttp2_submit_request(session_.get(), nullptr, fields.data(), fields.size(),
+                                        &body, nullptr);
 }
 
 std::size_t GrpcConnection::on_bytes(std::string_view bytes) {
@@ -201,13 +197,6 @@ void GrpcConnection::flush() {
         output_.append(as_text(data, static_cast<std::size_t>(size)));
     }
     if (!output_.empty()) connection_.send(output_);
-}
-
-void offer_http2(const tls::Keyring& keyring) {
-    constexpr std::array<unsigned char, 3> offer{2, 'h', '2'};
-    SSL_CTX* context = keyring.credentials()->context.get();
-    invariant(SSL_CTX_set_alpn_protos(context, offer.data(), offer.size()) == 0,
-              "OpenSSL has memory");
 }
 
 }  // namespace gavel::bench

@@ -24,7 +24,6 @@ public:
 
     explicit GrpcConnection(boost::asio::io_context& io);
 
-    // The endpoint's authorization is sent as the metadata `token`, as etcd's clients do.
     void open(const Endpoint& endpoint, Opened opened);
     void close() { connection_.close(); }
 
@@ -48,7 +47,7 @@ private:
     boost::asio::io_context& io_;
     Connection connection_;
     std::unique_ptr<nghttp2_session, void (*)(nghttp2_session*)> session_;
-    std::string scheme_, authority_, token_;
+    std::string authority_;
     std::string output_;
     Opened opened_;
 
@@ -61,8 +60,5 @@ private:
     Received received_;
     Finished finished_;
 };
-
-// Makes TLS connections with this keyring offer HTTP/2. Call it before the first one is opened.
-void offer_http2(const tls::Keyring& keyring);
 
 }  // namespace gavel::bench

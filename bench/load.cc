@@ -7,10 +7,12 @@
 #include <boost/asio/steady_timer.hpp>
 #include <deque>
 #include <exception>
+#include <optional>
 #include <stdexcept>
 #include <thread>
 
 #include "base/prng.h"
+#include "bench/observer.h"
 
 namespace gavel::bench {
 
@@ -122,11 +124,7 @@ public:
     }
 
     void record(Clock::time_point from, Clock::time_point to) {
-        if (from < begin_) return;
-        // Also one that ends after the run: a pause must not hide there.
-        if (options_.slow.count() > 0 && to - from > options_.slow)
-            result_.slow.push_back({from, to});
-        if (to > end_) return;
+        if (from < begin_ || to > end_) return;
         ++result_.operations;
         result_.latency.record((to - from).count());
     }
@@ -355,7 +353,6 @@ std::unique_ptr<Client> make_client(const Options& options, boost::asio::io_cont
                         options.idempotency,
                         options.shared_session};
     if (options.backend == "etcd") return make_etcd_client(std::move(setup));
-    if (options.backend == "consul") return make_consul_client(std::move(setup));
     if (options.backend == "zookeeper") return make_zookeeper_client(std::move(setup));
     return make_gavel_client(std::move(setup));
 }
@@ -376,7 +373,16 @@ Result run_load(const Options& options, Work work, std::string name, std::size_t
         worker.share_keys(options.keys * t / threads, options.keys * (t + 1) / threads);
         for (std::size_t i = t; i < clients; i += threads) worker.add_client(i);
     }
+    std::optional<Observer> observer;
+    if (options.watched) {
+        auto& io = workers.front().io();
+        observer.emplace(io, make_client(options, io, 0, run));
+    }
     Result result = run_workers(workers);
+    if (observer) {
+        const std::uint64_t due = result.operations * (work == Work::transact ? keys_at_once : 1);
+        result.extras = {{"watched_events", static_cast<double>(observer->await_events(due))}};
+    }
     result.scenario = std::move(name);
     result.clients = clients;
     return result;

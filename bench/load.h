@@ -38,9 +38,6 @@ Result run_load(const Options& options, Work work, std::string name, std::size_t
 // watch. Checks that each saw every change once and in order.
 Result run_watch(const Options& options, std::size_t clients);
 
-// Options::sessions, kept alive over so many connections; ended afterwards, or abandoned.
-Result run_sessions(const Options& options, std::size_t connections);
-
 // Clients that take a lock once per interval and retry as the client libraries do, with watchers
 // and writers. Checks for lost locks and for two holders of one lock.
 Result run_fleet(const Options& options, std::size_t clients);

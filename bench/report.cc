@@ -13,10 +13,6 @@ double rate(const Result& result) {
 
 double ms(std::int64_t ns) { return static_cast<double>(ns) / 1e6; }
 
-double seconds_at(std::chrono::steady_clock::time_point time) {
-    return std::chrono::duration<double>(time.time_since_epoch()).count();
-}
-
 std::string name_of(int status) { return status == 0 ? "lost" : std::to_string(status); }
 
 std::string errors_of(const Result& result) {
@@ -63,8 +59,6 @@ void print_json(const std::vector<Result>& results) {
         row["error_codes"] = result.error_codes;
         row["retries"] = result.retries;
         for (const auto& [name, value] : result.extras) row[name] = value;
-        for (const auto& [from, to] : result.slow)
-            row["slow"].push_back({seconds_at(from), seconds_at(to)});
         rows.push_back(std::move(row));
     }
     std::printf("%s\n", rows.dump(2).c_str());

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -14,10 +13,6 @@ namespace gavel::bench {
 
 // What one run of one scenario measured.
 struct Result {
-    struct Span {
-        std::chrono::steady_clock::time_point from{}, to{};
-    };
-
     std::string scenario{};
     std::size_t clients{};
     std::uint64_t operations{};
@@ -27,7 +22,6 @@ struct Result {
     std::map<std::string, std::uint64_t> error_codes{};  // The same by code, where there is one.
     std::map<std::string, std::uint64_t> retries{};  // Failed attempts that were repeated, by code.
     std::vector<std::pair<std::string, double>> extras{};
-    std::vector<Span> slow{};  // The operations beyond Options::slow.
 
     void count_error(int status, std::string_view code) {
         ++errors[status];
@@ -37,7 +31,6 @@ struct Result {
     void add(const Result& other) {
         operations += other.operations;
         latency.add(other.latency);
-        slow.insert(slow.end(), other.slow.begin(), other.slow.end());
         for (const auto& [status, count] : other.errors) errors[status] += count;
         for (const auto& [code, count] : other.error_codes) error_codes[code] += count;
         for (const auto& [code, count] : other.retries) retries[code] += count;

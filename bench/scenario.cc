@@ -18,7 +18,6 @@ const std::vector<Scenario>& scenarios() {
         {"ephemeral", Work::ephemeral, {64}, false},
         {"watch", std::nullopt, {1000}, false},
         {"fill", Work::fill, {64}, false},
-        {"sessions", std::nullopt, {64}, false},
         {"fleet", std::nullopt, {10'000}, false},
         {"failover", std::nullopt, {}, false},
     };
@@ -37,7 +36,7 @@ Result run_scenario(const Options& options, const Scenario& scenario, std::size_
     const std::string_view name = scenario.name;
     if (name == "watch") return run_watch(options, clients);
     if (name == "fleet") return run_fleet(options, clients);
-    return name == "sessions" ? run_sessions(options, clients) : run_failover(options);
+    return run_failover(options);
 }
 
 }  // namespace gavel::bench

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t watches_opening_at_once = 64;
 constexpr std::uint64_t keys_written = 1000;
+constexpr std::uint64_t puts_ahead = 8;  // Puts that some watcher has not seen yet.
 constexpr auto watches_setup_max = std::chrono::seconds(120);
 constexpr auto watches_drain_max = std::chrono::seconds(10);
 
@@ -98,7 +99,7 @@ private:
     }
 
     // So few are ahead that nobody's output piles up.
-    bool has_room() const { return delivered_ + (options_.ahead - 1) * watchers_.size() >= due(); }
+    bool has_room() const { return delivered_ + (puts_ahead - 1) * watchers_.size() >= due(); }
     std::uint64_t due() const { return puts_ * watchers_.size(); }
 
     void write_when_seen() {

@@ -23,11 +23,12 @@ enum Operation : std::int32_t {
     op_get_children = 8,
     op_sync = 9,
     op_ping = 11,
+    op_multi = 14,
     op_add_watch = 106,
     op_close = -11
 };
 
-constexpr std::int32_t no_node = -101, node_exists = -110;
+constexpr std::int32_t no_node = -101, node_exists = -110, transaction_failed = -2;
 constexpr std::int32_t xid_of_events = -1, xid_of_pings = -2;
 constexpr std::int32_t ephemeral_sequential = 3;
 constexpr std::int32_t persistent_recursive = 1;
@@ -167,6 +168,22 @@ public:
         send(
             Writer{}, op_delete, [this](Writer& out) { out.text(held_).number(-1); },
             [this](std::int32_t error, Reader) { finish(error); });
+    }
+
+    // Each part has a head: its operation, whether it ends the list, and an error.
+    void transact(std::uint64_t first_key, std::uint64_t keys, Done done) override {
+        done_ = std::move(done);
+        const auto fill = [&](Writer& out) {
+            for (std::uint64_t key = first_key; key < first_key + keys; ++key) {
+                out.number(op_set_data).flag(false).number(-1);
+                out.text(path_of(key)).text(value_).number(-1);
+            }
+            out.number(-1).flag(true).number(-1);
+        };
+        send(Writer{}, op_multi, fill, [this](std::int32_t error, Reader results) {
+            // A failed transaction shows only in its parts, which are then all errors.
+            finish(error != 0 || results.number() == op_set_data ? error : transaction_failed);
+        });
     }
 
     void watch(Event event, Done done) override {

@@ -1,11 +1,8 @@
 #include "cli/app.h"
 #include "cli/arguments/help.h"
-#include "cli/arguments/hints.h"
 
 #include <CLI/CLI.hpp>
-#include <algorithm>
-#include <array>
-#include <map>
+#include <memory>
 #include <optional>
 #include <ostream>
 #include <span>
@@ -14,13 +11,14 @@
 #include "base/traceparent.h"
 #include "cli/arguments/command_words.h"
 #include "cli/arguments/manual.h"
-#include "cli/arguments/options.h"
+#include "cli/client/destination.h"
 #include "cli/commands.h"
 #include "cli/commands/completion_command.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
-#include "cli/output/terminal_filter.h"
+#include "cli/output/streams.h"
 #include "cli/process/signals.h"
+#include "cli/runner.h"
 #include "tls/pem.h"
 #include "tls/token.h"
 
@@ -35,18 +33,24 @@ struct GlobalOptions {
     Format format = Format::table;
     Color color = Color::automatic;
     std::optional<bool> has_distinct_exit_codes{};  // None: as the environment says.
+    bool no_discover = false;
 };
 
-void build(CLI::App& app, GlobalOptions& options, Action& action) {
-    app.name("gavel");
+constexpr CommandDetails gavel_details{
+    .examples =
+        "gavel playground\n"
+        "gavel put app/motd 'Hello'\n"
+        "gavel get app/motd\n"
+        "gavel lock deploy -- ./deploy.sh\n"
+        "gavel --endpoint https://n1.example.com:7400 --ca ca.crt doctor",
+    .footer = "Run 'gavel help COMMAND' for the options and examples of a command."};
+
+void add_global_options(Command& app, GlobalOptions& options) {
     app.set_help_flag("-h,--help", "Show this help");
-    app.description("Command-line client for Gavel, a lock and configuration service");
     app.fallthrough();
-    app.require_subcommand(1);
-    app.add_option("--endpoint", options.target.endpoints,
-                   "URL of a member; repeatable (default: $GAVEL_ENDPOINTS, or the local member)")
-        ->type_name("URL")
-        ->allow_extra_args(false);
+    app.add_list("--endpoint", options.target.endpoints,
+                 "URL of a member; repeatable (default: $GAVEL_ENDPOINTS, or the local member)")
+        ->type_name("URL");
     const auto add_endpoints = [&options](const std::string& list) {
         const auto entries = split_endpoints(list);
         // An unset shell variable must not select the default cluster.
@@ -57,86 +61,60 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     app.add_option_function<std::string>("--endpoints", add_endpoints,
                                          "Comma-separated URLs of members")
         ->type_name("URLS");
-    add_name(app, "--cluster", options.target.cluster,
-             "Named cluster from ~/.config/gavel/config.toml (default: $GAVEL_CLUSTER)")
+    app.add_name("--cluster", options.target.cluster,
+                 "Named cluster from ~/.config/gavel/config.toml (default: $GAVEL_CLUSTER)")
         ->type_name("CLUSTER");
-    add_name(app, "--ca", options.target.tls.authorities,
-             "CA certificates for verifying members (default: $GAVEL_CA, or the system's CAs)")
-        ->type_name("FILE");
-    add_name(app, "--cert", options.target.tls.certificate,
-             "Client certificate for mutual TLS (default: $GAVEL_CERT)")
-        ->type_name("FILE");
-    add_name(app, "--cert-key", options.target.tls.key,
-             "Private key of the client certificate (default: $GAVEL_CERT_KEY, NAME.key next to "
-             "the certificate, or the certificate file)")
-        ->type_name("FILE");
-    auto* token_file = add_name(app, "--token-file", options.target.tls.token,
-                                "File that contains the access token (default: $GAVEL_TOKEN_FILE)")
-                           ->type_name("FILE");
-    add_name(app, "--jwt-file", options.target.tls.jwt,
-             "File that contains a JWT to sign in with, such as a Kubernetes service account token "
-             "(default: $GAVEL_JWT_FILE)")
-        ->type_name("FILE")
+    app.add_flag("--no-discover", options.no_discover,
+                 "Use only the given endpoints, not the addresses that the cluster advertises "
+                 "(or set GAVEL_DISCOVER=false)");
+    app.add_file("--ca", options.target.tls.authorities,
+                 "CA certificates for verifying members (default: $GAVEL_CA, or the system's CAs)");
+    app.add_file("--cert", options.target.tls.certificate,
+                 "Client certificate for mutual TLS (default: $GAVEL_CERT)");
+    app.add_file(
+        "--cert-key", options.target.tls.key,
+        "Private key of the client certificate (default: $GAVEL_CERT_KEY, NAME.key next to "
+        "the certificate, or the certificate file)");
+    auto* token_file =
+        app.add_file("--token-file", options.target.tls.token,
+                     "File that contains the access token (default: $GAVEL_TOKEN_FILE)");
+    app.add_file(
+           "--jwt-file", options.target.tls.jwt,
+           "File that contains a JWT to sign in with, such as a Kubernetes service account token "
+           "(default: $GAVEL_JWT_FILE)")
         ->excludes(token_file);
-    add_choice(
-        app, "-o,--output", {"table", "json", "jsonl", "value"},
-        [&options](std::size_t chosen) {
-            constexpr std::array formats{Format::table, Format::json, Format::jsonl, Format::value};
-            options.format = formats.at(chosen);
-        },
-        "Output format (default: table)");
-    add_choice(
-        app, "--color", {"auto", "always", "never"},
-        [&options](std::size_t chosen) {
-            constexpr std::array colors{Color::automatic, Color::always, Color::never};
-            options.color = colors.at(chosen);
-        },
+    app.add_choice("-o,--output", options.format,
+                   {{"table", Format::table},
+                    {"json", Format::json},
+                    {"jsonl", Format::jsonl},
+                    {"value", Format::value}},
+                   "Output format (default: table)");
+    app.add_choice(
+        "--color", options.color,
+        {{"auto", Color::automatic}, {"always", Color::always}, {"never", Color::never}},
         "When to use colour; auto uses it on a terminal unless NO_COLOR is set or TERM is dumb "
         "(default: auto)");
-    add_choice(
-        app, "--exit-codes", {"plain", "distinct"},
-        [&options](std::size_t chosen) { options.has_distinct_exit_codes = chosen == 1; },
-        "With distinct, errors exit with 115 to 121 by kind instead of 125 (default: "
-        "$GAVEL_EXIT_CODES, or plain)");
-    add_lock_command(app, action);
-    add_locks_commands(app, action);
-    add_session_commands(app, action);
-    add_config_commands(app, action);
-    add_transaction_command(app, action);
-    add_history_commands(app, action);
-    add_watch_command(app, action);
-    add_schema_commands(app, action);
-    add_quota_commands(app, action);
-    add_member_commands(app, action);
-    add_cluster_commands(app, action);
-    add_upgrade_command(app, action);
-    add_restart_command(app, action);
-    add_ready_command(app, action);
-    add_wait_commands(app, action);
-    add_playground_command(app, action);
-    add_edit_command(app, action);
-    add_backup_command(app, action);
-    add_import_commands(app, action);
-    add_cert_commands(app, action);
-    add_access_commands(app, action);
-    add_policy_commands(app, action);
-    add_identity_commands(app, action);
-    add_token_commands(app, action);
-    add_issuer_commands(app, action);
-    add_login_command(app, action);
-    add_doctor_command(app, action);
-    add_top_command(app, action);
-    add_completion_command(app, action);
-    for (auto* command : app.get_subcommands({})) {
-        command->fallthrough();
-        for (auto* nested : command->get_subcommands({})) nested->fallthrough();
-    }
-    // Only now, or every command would inherit it.
-    app.footer("Run 'gavel help COMMAND' for the options and examples of a command.");
+    app.add_choice("--exit-codes", options.has_distinct_exit_codes,
+                   {{"plain", false}, {"distinct", true}},
+                   "With distinct, errors exit with 115 to 121 by kind instead of 125 (default: "
+                   "$GAVEL_EXIT_CODES, or plain)");
 }
 
+// The parser with all commands, and the global options that it fills.
+struct Gavel {
+    Gavel() {
+        add_global_options(app, options);
+        for (const auto add_commands : command_list) add_commands(app);
+        app.validate_arguments();
+    }
+
+    GlobalOptions options{};
+    Command app{"gavel", "Command-line client for Gavel, a lock and configuration service",
+                gavel_details};
+};
+
 // What is no command of a person's: the shells' and the build's own calls.
-std::optional<int> run_call(CLI::App& app, const std::vector<std::string>& arguments,
+std::optional<int> run_call(const Command& app, const std::vector<std::string>& arguments,
                             const Surroundings& surroundings) {
     if (arguments.empty()) return std::nullopt;
     if (arguments[0] == complete_call) {
@@ -148,17 +126,18 @@ std::optional<int> run_call(CLI::App& app, const std::vector<std::string>& argum
     return std::nullopt;
 }
 
-// The other commands work however wrong the endpoints or the file of clusters are.
-bool asks_a_member(const CLI::App& app) {
-    constexpr std::array on_their_own{"cert", "completion", "login", "playground", "version"};
-    return std::ranges::none_of(on_their_own,
-                                [&](const char* name) { return app.got_subcommand(name); });
-}
-
-// A gavel within the command would else write to the default cluster, under this one's lock.
-std::map<std::string, std::string> variables_for(const Target& flags) {
-    if (flags.cluster.empty()) return {};
-    return {{"GAVEL_CLUSTER", flags.cluster}, {"GAVEL_ENDPOINTS", ""}};
+// An unset variable in a template or script must not select the default cluster or identity.
+void check_variables(const Surroundings& surroundings) {
+    if (!surroundings.blank_variables.empty())
+        throw CommandFailure(surroundings.blank_variables.front() +
+                             " is empty; give it a value, or unset it");
+    if (!surroundings.endpoint_list.empty() && split_endpoints(surroundings.endpoint_list).empty())
+        throw CommandFailure("GAVEL_ENDPOINTS has no endpoint; give it a value, or unset it");
+    if (!surroundings.fingerprint.empty() && !is_cluster_fingerprint(surroundings.fingerprint))
+        throw CommandFailure("GAVEL_CLUSTER_FINGERPRINT must be 8 lowercase hexadecimal digits");
+    const std::string& discover = surroundings.discover;
+    if (!discover.empty() && discover != "true" && discover != "false")
+        throw CommandFailure("GAVEL_DISCOVER must be 'true' or 'false'");
 }
 
 bool wants_color(Color color, bool is_terminal, bool no_color) {
@@ -166,29 +145,9 @@ bool wants_color(Color color, bool is_terminal, bool no_color) {
     return color == Color::always;
 }
 
-// Before it is known what was asked for.
-int usage_error(const Surroundings& surroundings, const std::string& complaint) {
-    const bool color =
-        wants_color(Color::automatic, surroundings.err_is_terminal, surroundings.no_color);
-    surroundings.err << Verbatim{painted("gavel:", Tone::bad, color)} << ' '
-                     << printable(tls::redact_for_log(complaint)) << std::endl;
-    return exit_usage;
-}
-
-// The command that the parser has reached; the root if there is none.
-CommandNode parsed_command(const CLI::App& app) {
-    CommandNode node = describe_commands(app);
-    for (auto parsed = app.get_subcommands(); !parsed.empty();
-         parsed = parsed.front()->get_subcommands()) {
-        CommandNode nested = *node.find(parsed.front()->get_name());
-        node = std::move(nested);
-    }
-    return node;
-}
-
 // CLI11's own message lists the arguments in reverse order.
-std::string describe_unexpected(const CLI::App& app) {
-    const std::string path = parsed_command(app).path;
+std::string describe_unexpected(const Command& app) {
+    const std::string path = describe_commands(app.selected()).path;
     auto words = app.remaining(true);
     std::erase(words, "--");
     std::string text = words.size() == 1 ? "unexpected argument:" : "unexpected arguments:";
@@ -211,28 +170,89 @@ int print_help(const std::string& help, bool is_unasked, const Surroundings& sur
     return exit_error;
 }
 
-std::vector<Endpoint> traced(std::vector<Endpoint> endpoints, const std::string& traceparent) {
-    if (!parse_traceparent(traceparent)) return endpoints;
-    for (Endpoint& endpoint : endpoints) endpoint.traceparent = traceparent;
+std::vector<Endpoint> endpoints_of(const Destination& destination, bool discovers,
+                                   const Surroundings& surroundings) {
+    if (destination.endpoints.empty()) return {};  // The command needs no cluster.
+    const std::string& traceparent = surroundings.traceparent;
+    const auto cluster = std::make_shared<ClusterView>(destination.fingerprint, discovers);
+    std::vector<Endpoint> endpoints = destination.endpoints;
+    cluster->inherit(surroundings.discovery_file, endpoints.front());
+    for (Endpoint& endpoint : endpoints) {
+        endpoint.cluster = cluster;
+        if (parse_traceparent(traceparent)) endpoint.traceparent = traceparent;
+    }
     return endpoints;
+}
+
+// A failure that leaves this function came before the command ran, and is a usage error.
+int run_command_line(Gavel& gavel, const std::vector<std::string>& arguments,
+                     const Surroundings& surroundings) {
+    auto& [options, app] = gavel;
+    const CommandWords split = read_command_words(app, arguments);
+    if (split.asks_for_restore)
+        return print_help(std::string(restore_instructions) + '\n', split.is_incomplete,
+                          surroundings);
+    try {
+        parse_command_line(app, split.own);
+    } catch (const CLI::CallForHelp&) {
+        return print_help(help_text(describe_commands(app.selected())), split.is_incomplete,
+                          surroundings);
+    } catch (const CLI::ParseError& error) {
+        const bool has_extras = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr;
+        const std::string message = has_extras ? describe_unexpected(app) : error.what();
+        // It would print a key.
+        throw CommandFailure(
+            tls::holds_pem(message)
+                ? "an argument contains PEM data; pass the name of the file instead"
+                : message);
+    }
+    if (split.empty_command)
+        throw CommandFailure("missing the command to run at the end of the command line");
+    const std::string& codes = surroundings.exit_codes;
+    if (!options.has_distinct_exit_codes && !codes.empty() && codes != "plain" &&
+        codes != "distinct")
+        throw CommandFailure("GAVEL_EXIT_CODES must be 'plain' or 'distinct'");
+
+    const Command& command = app.selected();
+    const Reach reach = command.details().reach;
+    if (reach != Reach::none) check_variables(surroundings);
+    const bool discovers =
+        !options.no_discover && surroundings.discover != "false" && reach != Reach::given_members;
+    const auto destination =
+        reach == Reach::cluster || reach == Reach::given_members
+            ? find_destination(options.target, surroundings.target(), surroundings.places)
+            : Destination();
+    Context context(surroundings);
+    context.color = wants_color(options.color, surroundings.out_is_terminal, surroundings.no_color);
+    context.err_color =
+        wants_color(options.color, surroundings.err_is_terminal, surroundings.no_color);
+    context.format = options.format;
+    context.endpoints = endpoints_of(destination, discovers, surroundings);
+    context.cluster = destination.cluster;
+    context.command = split.command;
+    context.flags = options.target;
+    const int code = run_action(context, command.action());
+    const auto credentials =
+        context.endpoints.empty() ? nullptr : context.endpoints.front().credentials;
+    if (credentials && credentials->saw_partial_response && code < exit_error &&
+        command.details().reports_omissions) {
+        context.say("the output omits entries that you do not have permission to read");
+    }
+    // Output that never arrived (a full disk) is not a success.
+    context.out.flush();
+    if (code == exit_error && options.has_distinct_exit_codes.value_or(codes == "distinct"))
+        return context.distinct_code;
+    if (context.out || code >= exit_error) return code;
+    const int failed = context.report(CommandFailure("cannot write to standard output"));
+    return code == exit_success ? failed : code;
 }
 
 }  // namespace
 
-CommandNode describe_gavel() {
-    GlobalOptions options;
-    Action action;
-    CLI::App app;
-    build(app, options, action);
-    return describe_commands(app);
-}
+CommandNode describe_gavel() { return describe_commands(Gavel().app); }
 
-Result<CommandWords, Complaint> read_gavel_words(const std::vector<std::string>& arguments) {
-    GlobalOptions options;
-    Action action;
-    CLI::App app;
-    build(app, options, action);
-    return read_command_words(app, arguments);
+CommandWords read_gavel_words(const std::vector<std::string>& arguments) {
+    return read_command_words(Gavel().app, arguments);
 }
 
 int run_gavel(const std::vector<std::string>& arguments, const Surroundings& surroundings) {
@@ -241,80 +261,17 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     std::optional<TerminalFilter> err_filter;
     if (surroundings.out_is_terminal) out_filter.emplace(surroundings.out);
     if (surroundings.err_is_terminal) err_filter.emplace(surroundings.err);
-    GlobalOptions options;
-    Action action;
-    CLI::App app;
-    build(app, options, action);
-    if (const auto code = run_call(app, arguments, surroundings)) return *code;
-    const auto words = read_command_words(app, arguments);
-    if (!words) return usage_error(surroundings, words.error().text);
-    const CommandWords& split = *words;
-    if (split.asks_for_restore)
-        return print_help(std::string(restore_instructions) + '\n', split.is_incomplete,
-                          surroundings);
+    Gavel gavel;
+    if (const auto code = run_call(gavel.app, arguments, surroundings)) return *code;
     try {
-        parse_command_line(app, split.own);
-    } catch (const CLI::CallForHelp&) {
-        return print_help(help_text(parsed_command(app)), split.is_incomplete, surroundings);
-    } catch (const CLI::ParseError& error) {
-        const bool has_extras = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr;
-        const std::string message = has_extras ? describe_unexpected(app) : error.what();
-        // It would print a key.
-        return usage_error(surroundings,
-                           tls::holds_pem(message)
-                               ? "an argument contains PEM data; pass the name of the file instead"
-                               : message);
+        return run_command_line(gavel, arguments, surroundings);
+    } catch (const CommandFailure& failure) {
+        const bool color =
+            wants_color(Color::automatic, surroundings.err_is_terminal, surroundings.no_color);
+        surroundings.err << Verbatim{painted("gavel:", Tone::bad, color)} << ' '
+                         << printable(tls::redact_for_log(failure.message)) << std::endl;
+        return exit_usage;
     }
-    if (split.empty_command)
-        return usage_error(surroundings,
-                           "missing the command to run at the end of the command line");
-    const std::string& codes = surroundings.exit_codes;
-    if (!options.has_distinct_exit_codes && !codes.empty() && codes != "plain" &&
-        codes != "distinct")
-        return usage_error(surroundings, "GAVEL_EXIT_CODES must be 'plain' or 'distinct'");
-
-    const auto destination =
-        asks_a_member(app)
-            ? find_destination(options.target, surroundings.target(), surroundings.places)
-            : Destination();
-    if (!destination) return usage_error(surroundings, destination.error().text);
-    Context context{
-        .out = surroundings.out,
-        .err = surroundings.err,
-        .out_is_terminal = surroundings.out_is_terminal,
-        .color = wants_color(options.color, surroundings.out_is_terminal, surroundings.no_color),
-        .err_color =
-            wants_color(options.color, surroundings.err_is_terminal, surroundings.no_color),
-        .format = options.format,
-        .endpoints = traced(destination->endpoints, surroundings.traceparent),
-        .cluster = destination->cluster,
-        .command = split.command,
-        .command_variables = variables_for(options.target),
-        .held_lock = surroundings.held_lock,
-        .held_token = surroundings.held_token,
-        .held_session = surroundings.held_session,
-        .author = surroundings.author,
-        .find_author = surroundings.find_author,
-        .is_dumb = surroundings.is_dumb,
-        .flags = options.target,
-        .variables = surroundings.target(),
-        .places = surroundings.places,
-        .columns = surroundings.columns};
-    const int code = action(context);
-    const auto credentials =
-        context.endpoints.empty() ? nullptr : context.endpoints.front().credentials;
-    if (credentials && credentials->saw_partial_response && code < exit_error &&
-        !app.got_subcommand("lock") && !app.got_subcommand("diff") &&
-        !app.got_subcommand("watch")) {
-        context.say("the output omits entries that you do not have permission to read");
-    }
-    // Output that never arrived (a full disk) is not a success.
-    context.out.flush();
-    if (code == exit_error && options.has_distinct_exit_codes.value_or(codes == "distinct"))
-        return context.distinct_code;
-    if (context.out || code >= exit_error) return code;
-    const int failed = context.fail("cannot write to standard output");
-    return code == exit_success ? failed : code;
 }
 
 }  // namespace gavel::cli

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "cli/arguments/command_tree.h"
@@ -15,7 +14,7 @@ namespace gavel::cli {
 int run_gavel(const std::vector<std::string>& arguments, const Surroundings& surroundings);
 
 // As run_gavel() reads them.
-Result<CommandWords, Complaint> read_gavel_words(const std::vector<std::string>& arguments);
+CommandWords read_gavel_words(const std::vector<std::string>& arguments);
 
 // Every command that there is.
 CommandNode describe_gavel();

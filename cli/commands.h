@@ -1,50 +1,58 @@
 #pragma once
 
-#include <functional>
+#include <array>
 
-#include "cli/context.h"
-
-namespace CLI {
-class App;
-}
+#include "cli/arguments/command.h"
 
 namespace gavel::cli {
 
-// What the arguments ask for, found out while they are read and run afterwards.
-using Action = std::function<int(Context&)>;
+// Each of these describes the commands of one file.
+void add_lock_command(Command& app);
+void add_locks_commands(Command& app);
+void add_session_commands(Command& app);
+void add_config_commands(Command& app);
+void add_transaction_command(Command& app);
+void add_history_commands(Command& app);
+void add_watch_command(Command& app);
+void add_schema_commands(Command& app);
+void add_quota_commands(Command& app);
+void add_member_commands(Command& app);
+void add_cluster_commands(Command& app);
+void add_upgrade_command(Command& app);
+void add_restart_command(Command& app);
+void add_ready_command(Command& app);
+void add_wait_commands(Command& app);
+void add_playground_command(Command& app);
+void add_edit_command(Command& app);
+void add_backup_command(Command& app);
+void add_import_commands(Command& app);
+void add_init_command(Command& app);
+void add_cert_commands(Command& app);
+void add_access_commands(Command& app);
+void add_policy_commands(Command& app);
+void add_identity_commands(Command& app);
+void add_token_commands(Command& app);
+void add_issuer_commands(Command& app);
+void add_login_command(Command& app);
+void add_doctor_command(Command& app);
+void add_top_command(Command& app);
+void add_completion_command(Command& app);
 
-// Each adds its commands to `app`; the one that is used sets `action`.
-void add_lock_command(CLI::App& app, Action& action);
-void add_locks_commands(CLI::App& app, Action& action);
-void add_session_commands(CLI::App& app, Action& action);
-void add_config_commands(CLI::App& app, Action& action);
-void add_transaction_command(CLI::App& app, Action& action);
-void add_history_commands(CLI::App& app, Action& action);
-void add_watch_command(CLI::App& app, Action& action);
-void add_schema_commands(CLI::App& app, Action& action);
-void add_quota_commands(CLI::App& app, Action& action);
-void add_member_commands(CLI::App& app, Action& action);
-void add_cluster_commands(CLI::App& app, Action& action);
-void add_upgrade_command(CLI::App& app, Action& action);
-void add_restart_command(CLI::App& app, Action& action);
-void add_can_stop_command(CLI::App& members, Action& action);
-void add_ready_command(CLI::App& app, Action& action);
-void add_wait_commands(CLI::App& app, Action& action);
-void add_playground_command(CLI::App& app, Action& action);
-void add_completion_command(CLI::App& app, Action& action);
-void add_edit_command(CLI::App& app, Action& action);
-void add_backup_command(CLI::App& app, Action& action);
-void add_import_commands(CLI::App& app, Action& action);
-void add_cert_commands(CLI::App& app, Action& action);
-void add_access_commands(CLI::App& app, Action& action);
-void add_policy_commands(CLI::App& app, Action& action);
-void add_identity_commands(CLI::App& app, Action& action);
-void add_token_commands(CLI::App& app, Action& action);
-void add_rotate_command(CLI::App& tokens, Action& action);
-void add_issuer_commands(CLI::App& app, Action& action);
-void add_invite_command(CLI::App& members, Action& action);
-void add_login_command(CLI::App& app, Action& action);
-void add_doctor_command(CLI::App& app, Action& action);
-void add_top_command(CLI::App& app, Action& action);
+// The man page and the completion list the commands in this order.
+inline constexpr std::array command_list{
+    add_lock_command,        add_locks_commands,    add_session_commands, add_config_commands,
+    add_transaction_command, add_history_commands,  add_watch_command,    add_schema_commands,
+    add_quota_commands,      add_member_commands,   add_cluster_commands, add_upgrade_command,
+    add_restart_command,     add_ready_command,     add_wait_commands,    add_playground_command,
+    add_edit_command,        add_backup_command,    add_import_commands,  add_init_command,
+    add_cert_commands,       add_access_commands,   add_policy_commands,  add_identity_commands,
+    add_token_commands,      add_issuer_commands,   add_login_command,    add_doctor_command,
+    add_top_command,         add_completion_command};
+
+// These describe a command that stands among those of another file, which calls the function.
+void add_remove_command(Command& app);
+void add_invite_command(Command& members);
+void add_can_stop_command(Command& members);
+void add_member_init_command(Command& members);
 
 }  // namespace gavel::cli

@@ -2,30 +2,27 @@
 
 #include <ostream>
 
-#include "cli/common/text.h"
-#include "cli/exit_code.h"
-#include "cli/output/terminal_filter.h"
-#include "tls/token.h"
+#include "cli/client/client.h"
+#include "cli/output/streams.h"
 
 namespace gavel::cli {
 
+Client& Context::client() const {
+    if (!shared_client) shared_client = std::make_shared<Client>(endpoints);
+    return *shared_client;
+}
+
 void Context::say(const std::string& message, Tone tone) const {
-    err << Verbatim{line_for(message, tone)} << std::flush;
+    err << Verbatim{message_line(message, tone, err_color)} << std::flush;
 }
 
-std::string Context::line_for(const std::string& message, Tone tone) const {
-    return painted("gavel:", tone, err_color) + ' ' +
-           escape_bidi_controls(printable(tls::redact_for_log(message))) + '\n';
-}
-
-int Context::fail(const Failure& failure) const {
-    return fail(describe(failure), distinct_exit_code(failure));
-}
-
-int Context::fail(const std::string& complaint, int distinct) const {
-    distinct_code = distinct;
-    say(complaint, Tone::bad);
-    return exit_error;
+int Context::report(const CommandFailure& failure) const {
+    distinct_code = failure.distinct_code;
+    if (!failure.message.empty()) say(failure.message, Tone::bad);
+    for (const std::string& line : failure.advice) {
+        if (!line.empty()) say(line);
+    }
+    return failure.exit_code;
 }
 
 }  // namespace gavel::cli

@@ -4,20 +4,27 @@
 
 #include <exception>
 #include <ostream>
+#include <string>
+#include <string_view>
+#include <vector>
 
-#include "base/standard_descriptors.h"
+#include "base/descriptor.h"
 #include "cli/app.h"
 #include "cli/arguments/author.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
-#include "cli/output/output_buffer.h"
+#include "cli/output/streams.h"
 #include "cli/process/signals.h"
 
 int main(int count, char** arguments) {
     using gavel::cli::Surroundings;
     gavel::reserve_standard_descriptors();
-    const auto of = [](const char* name) {
+    std::vector<std::string> blank;
+    const auto of = [&blank](const char* name) {
         const char* value = ::getenv(name);
+        if (value != nullptr && std::string_view(name).starts_with("GAVEL_") &&
+            gavel::cli::trimmed(value).empty())
+            blank.emplace_back(name);
         return std::string(value == nullptr ? "" : value);
     };
     gavel::cli::OutputBuffer for_data(STDOUT_FILENO);
@@ -34,8 +41,8 @@ int main(int count, char** arguments) {
         .out_is_terminal = ::isatty(STDOUT_FILENO) == 1,
         .err_is_terminal = ::isatty(STDERR_FILENO) == 1,
         .no_color = !of("NO_COLOR").empty() || of("TERM") == "dumb",
-        .endpoints = of("GAVEL_ENDPOINTS"),
-        .cluster = of("GAVEL_CLUSTER"),
+        .endpoint_list = of("GAVEL_ENDPOINTS"),
+        .cluster_name = of("GAVEL_CLUSTER"),
         .tls = {of("GAVEL_CA"), of("GAVEL_CERT"), of("GAVEL_CERT_KEY"), of("GAVEL_TOKEN_FILE"),
                 of("GAVEL_JWT_FILE")},
         .held_lock = of("GAVEL_LOCK_NAME"),
@@ -47,7 +54,12 @@ int main(int count, char** arguments) {
         .places = places,
         .columns = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 ? window.ws_col : 0U,
         .exit_codes = of("GAVEL_EXIT_CODES"),
-        .traceparent = of("TRACEPARENT")};
+        .traceparent = of("TRACEPARENT"),
+        .fingerprint = of("GAVEL_CLUSTER_FINGERPRINT"),
+        .discover = of("GAVEL_DISCOVER"),
+        .discovery_file = of("GAVEL_DISCOVERY_FILE"),
+        .enclosing_sessions = gavel::cli::split_endpoints(of("GAVEL_ENCLOSING_SESSIONS")),
+        .blank_variables = blank};
     try {
         const int code = gavel::cli::run_gavel({arguments + 1, arguments + count}, surroundings);
         out.flush();

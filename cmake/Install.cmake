@@ -21,6 +21,7 @@ add_custom_target(manual ALL DEPENDS ${manual}/written)
 set(stripped ${CMAKE_BINARY_DIR}/stripped)
 file(MAKE_DIRECTORY ${stripped})
 foreach(program gavel gaveld)
+  gavel_static_runtime(${program})
   if(NOT GAVEL_STRIP)
     install(TARGETS ${program})
     continue()
@@ -38,7 +39,8 @@ endforeach()
 
 install(DIRECTORY ${manual}/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1
   FILES_MATCHING PATTERN "*.1")
-install(FILES ${manual}/gaveld.8 systemd/gaveld-restart.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+install(FILES ${manual}/gaveld.8 systemd/gaveld-restart.8 systemd/gaveld-setup.8
+  DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES ${completion}/gavel
   DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES ${completion}/_gavel DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
@@ -57,6 +59,7 @@ gavel_relocated(gaveld-restart.service lib/systemd/system)
 gavel_relocated(gavel-backup.service lib/systemd/system)
 install(FILES systemd/gavel-backup.timer DESTINATION lib/systemd/system)
 gavel_relocated(gaveld-restart ${CMAKE_INSTALL_SBINDIR})
+gavel_relocated(gaveld-setup ${CMAKE_INSTALL_SBINDIR})
 install(CODE "gavel_make_user()")
 
 install(DIRECTORY containers/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)

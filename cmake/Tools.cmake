@@ -1,4 +1,14 @@
 # This file configures the compiler cache, the linker and the warnings for all targets.
+include(CheckCXXSourceCompiles)
+check_cxx_source_compiles([[
+  #include <version>
+  static_assert(_GLIBCXX_RELEASE >= 16);
+  int main() {}]] GAVEL_HAS_LIBSTDCXX_16)
+if(NOT GAVEL_HAS_LIBSTDCXX_16)
+  message(FATAL_ERROR "Gavel needs GCC 16, or clang 22 with the C++ library of GCC 16. ${CMAKE_CXX_COMPILER} is "
+    "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. Set CXX to the compiler, and use `cmake --fresh`.")
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE)
   # ccache may cache files that use a precompiled header, because no source depends on __DATE__ or
@@ -10,13 +20,16 @@ if(CCACHE)
     CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
 endif()
 
-find_program(MOLD mold)
+# mold is used only if it works: Debian 13's cannot read a linker script of GCC 16.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold MOLD)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
 # Only the presets for developers turn these warnings into errors.
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion)
+add_compile_options(-Wno-cpp)  # Abseil 20220623 includes <ciso646>, which has a #warning.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # In a unity build, plain -Wshadow would reject a local name because another file has a constant
   # of that name. g++ also treats each source as a header whose private types are visible to others.
@@ -33,6 +46,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 else()
   # A timestamp in a precompiled header would defeat the cache.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
+  # clang also reports what the templates of Boost use. g++ reports what Gavel itself uses.
+  add_compile_options(-Wno-deprecated-declarations)
 endif()
 
 # Programs contain no path of the build machine. ccache passes relative paths, so these are mapped
@@ -42,7 +57,8 @@ string(REGEX REPLACE "cmake$" "" sources_from_build ${sources_from_build})
 add_compile_options(-ffile-prefix-map=${sources_from_build}= -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
   -ffile-prefix-map=${CMAKE_BINARY_DIR}=. -ffile-prefix-map=${CMAKE_BINARY_DIR}/=)
 
-add_link_options(-Wl,--as-needed)
+# Debian finds debug symbols by the build ID, which not every GCC adds by itself.
+add_link_options(-Wl,--as-needed -Wl,--build-id)
 include_directories(${CMAKE_SOURCE_DIR})
 
 # gavel_sources(TARGET FILES...) compiles the files as one unit, or separately without GAVEL_UNITS.
@@ -57,7 +73,11 @@ function(gavel_sources target)
   foreach(source ${ARGN})
     cmake_path(ABSOLUTE_PATH source)
     cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
-    string(APPEND includes "#include \"${source}\"\n")
+    if(source IN_LIST GAVEL_SEPARATE_SOURCES)
+      target_sources(${target} PRIVATE ${CMAKE_SOURCE_DIR}/${source})
+    else()
+      string(APPEND includes "#include \"${source}\"\n")
+    endif()
   endforeach()
   file(CONFIGURE OUTPUT ${target}.cc CONTENT "${includes}")
   target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${target}.cc)

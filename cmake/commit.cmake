@@ -1,7 +1,7 @@
 # This script writes a source file that names the current commit, and leaves an up-to-date file
 # untouched. It runs in every build, because a new commit changes no file that the build tracks:
 #   cmake -D SOURCE=FOLDER -D INTO=FILE -P commit.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 set(commit unknown)
 execute_process(COMMAND git -C ${SOURCE} rev-parse --show-cdup

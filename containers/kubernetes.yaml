@@ -1,4 +1,5 @@
-# Three members with TLS. See docs/containers.md for the required Secret and for scaling.
+# Three members with TLS and access control. docs/containers.md shows how to create the Secrets,
+# and how to scale and upgrade.
 apiVersion: v1
 kind: Service
 metadata: {name: gavel-peers, labels: {app: gavel}}
@@ -41,7 +42,8 @@ spec:
   serviceName: gavel-peers
   replicas: 3
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # A rolling update of parallel pods would stop one while another is down, and lose the quorum.
+  updateStrategy: {type: OnDelete}
   selector: {matchLabels: {app: gavel}}
   template:
     metadata: {labels: {app: gavel}}
@@ -66,23 +68,15 @@ spec:
           labelSelector: {matchLabels: {app: gavel}}
       containers:
         - name: gaveld
-          image: localhost/gavel:0.3.0
+          image: localhost/gavel:0.4.0
           env:
             - name: GAVELD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # Do not change this list. These members bootstrap the cluster, and later pods join it.
-            - name: GAVELD_INITIAL_CLUSTER
-              value: gavel-0=gavel-0.gavel-peers:7500,gavel-1=gavel-1.gavel-peers:7500,gavel-2=gavel-2.gavel-peers:7500
-            - {name: GAVELD_JOIN, value: "https://gavel:7400"}
-            - {name: GAVELD_LISTEN, value: "0.0.0.0:7400"}
-            - {name: GAVELD_PEER_LISTEN, value: "0.0.0.0:7500"}
-            - {name: GAVELD_PEER_ADVERTISE, value: "$(GAVELD_NAME).gavel-peers:7500"}
-            - {name: GAVELD_TLS_CERT, value: "/etc/gavel/certs/$(GAVELD_NAME).crt"}
-            - {name: GAVELD_TLS_KEY, value: "/etc/gavel/certs/$(GAVELD_NAME).key"}
-            - {name: GAVELD_TLS_CLIENT_CA, value: /etc/gavel/certs/client-ca.crt}
+            # Certificates come from a whole volume, because only that is updated after a renewal.
+            - {name: GAVELD_TLS_CERT, value: "/etc/certificates/$(GAVELD_NAME).crt"}
+            - {name: GAVELD_TLS_CLIENT_CA, value: /etc/certificates/client-ca.crt}
             - {name: GAVELD_PEER_CERT, value: "$(GAVELD_TLS_CERT)"}
-            - {name: GAVELD_PEER_KEY, value: "$(GAVELD_TLS_KEY)"}
-            - {name: GAVELD_PEER_CA, value: /etc/gavel/certs/member-ca.crt}
+            - {name: GAVELD_PEER_CA, value: /etc/certificates/member-ca.crt}
           ports: [{name: clients, containerPort: 7400}, {name: peers, containerPort: 7500}]
           # A member does not respond while it loads its state or waits to join.
           startupProbe: {httpGet: {path: /livez, port: clients}, periodSeconds: 5, failureThreshold: 720}
@@ -99,10 +93,15 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/gavel}
             - {name: socket, mountPath: /run/gavel}
-            - {name: certs, mountPath: /etc/gavel/certs, readOnly: true}
+            - {name: certificates, mountPath: /etc/certificates, readOnly: true}
+            # Each pod mounts only its own files, so it cannot read another member's key.
+            - {name: members, subPathExpr: $(GAVELD_NAME).toml, mountPath: /etc/gavel/gaveld.toml, readOnly: true}
+            - {name: members, subPathExpr: $(GAVELD_NAME).key, mountPath: /etc/gavel/member.key, readOnly: true}
+            - {name: members, subPathExpr: $(GAVELD_NAME).token, mountPath: /etc/gavel/join.token, readOnly: true}
       volumes:
         - {name: socket, emptyDir: {medium: Memory}}
-        - {name: certs, secret: {secretName: gavel-certs, defaultMode: 288}}  # 0440
+        - {name: certificates, secret: {secretName: gavel-certificates, defaultMode: 288}}  # 0440
+        - {name: members, secret: {secretName: gavel-members, defaultMode: 288}}
   # Keep the default retention policy for claims, so that scaling to zero does not delete the data.
   volumeClaimTemplates:
     - metadata: {name: data}

@@ -8,7 +8,6 @@
 #include "core/leader/lease_book.h"
 #include "core/membership/member_plan.h"
 #include "core/requests/admission_queue.h"
-#include "core/requests/lock_admission_queue.h"
 #include "paxos/limits.h"
 #include "paxos/options.h"
 
@@ -35,13 +34,11 @@ struct CoreLimits {
     LeaseBook::Pace pace{};  // This spreads timers that are due together over several ticks.
     AdmissionQueue::Limits admission{};
     LockAdmissionQueue::Limits lock_admission{};
-    // A turn executes commands up to this cost (core/requests/cost.h). It goes on while more than
-    // `unexecuted` commands or `unexecuted_bytes` would be left for the next turn.
+    // A turn executes commands up to this cost (statemachine/rules/rules.h). It goes on while more
+    // than `unexecuted` commands or `unexecuted_bytes` would be left for the next turn.
     std::uint64_t turn_cost = 1 << 20;
     std::size_t unexecuted = 1'024;
     std::size_t unexecuted_bytes = 16 << 20;
-    // In a cluster with older programs, a member forces a comparison of states after this time.
-    std::uint64_t compared_within_ms = 2'000;
 };
 
 struct CoreConfig {
@@ -55,10 +52,8 @@ struct CoreConfig {
     std::string version{};
     // Only tests lower this, to make the core behave like an older program.
     statemachine::FormatLevel newest_level = statemachine::newest_level;
-    statemachine::FormatLevel marked = statemachine::first_level;  // The data directory's mark.
-    // This is false if an initial member had an older program. A state at its first slot may then
-    // be years old, and must not be upgraded automatically.
-    bool upgrades_if_new = true;
+    // The data directory's mark. That of a new cluster is the newest level.
+    statemachine::FormatLevel marked = newest_level;
     CoreLimits limits{};
     paxos::Limits paxos_limits{};
     // These slots are executed as no-ops if their commands cannot be decoded. All members must name

@@ -9,7 +9,6 @@
 #include "base/exhaustive.h"
 #include "base/invariant.h"
 #include "core/membership/roster.h"
-#include "core/requests/cost.h"
 #include "core/status_builder.h"
 
 namespace gavel::core {
@@ -38,8 +37,13 @@ bool is_replication_traffic(const proto::PeerMessage& message) {
            std::get_if<paxos::Accepted>(inner) != nullptr;
 }
 
-void add_lock_losses(const std::vector<statemachine::Event>& events, Turn& turn) {
-    for (const auto& event : events) {
+void add_lock_losses(const statemachine::Applied& applied, Turn& turn) {
+    for (const auto& row : applied.changed) {
+        const auto* session = std::get_if<statemachine::Ptr<statemachine::Session>>(&row.value);
+        if (session != nullptr && (*session)->dismissed == applied.revision)
+            turn.dismissed.push_back(*session);
+    }
+    for (const auto& event : applied.events) {
         const auto* lock = std::get_if<statemachine::LockEvent>(&event.body);
         if (lock == nullptr) continue;
         if (lock->is_forced()) turn.forced.push_back(event);
@@ -54,13 +58,9 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
            statemachine::TimeMs wall, Replayed replayed)
     : context_(std::move(config), std::move(machine), durable, now, wall),
       clock_(context_.self(), now, wall),
-      upgrade_(
-          {.self = context_.self(),
-           .newest = context_.config.newest_level,
-           .marked = context_.config.marked,
-           .is_fresh = context_.config.upgrades_if_new && context_.globals().leader_start == 0 &&
-                       replayed.slots == 0 && durable.log.empty()},
-          now),
+      upgrade_({.self = context_.self(),
+                .newest = context_.config.newest_level,
+                .marked = context_.config.marked}),
       unwritten_(std::move(replayed.dirty), replayed.cost),
       comparison_(context_, peers_, upgrade_, turn_, replayed.hashes) {
     context_.durable_applied -= replayed.slots;
@@ -70,7 +70,6 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
         chosen_.begin_turn();
         execute_some();
     }
-    unwritten_.merge();
 }
 
 // ---- The turn -----------------------------------------------------------------------------------
@@ -81,6 +80,7 @@ void Core::tick(Tick now, statemachine::TimeMs wall) {
     execute_some();  // Otherwise a command that was chosen in time might time out.
     clock_.tick(context_.now, wall, context_.governing().voters, context_.globals().time);
     step(paxos::TimePassed{context_.now});
+    if (serves()) served_at_ = context_.now;
     upgrade_.tick(context_.now, context_.globals());
     run_leader_timers();
     requests_.tick();
@@ -91,11 +91,6 @@ void Core::tick(Tick now, statemachine::TimeMs wall) {
     requests_.resend();
     lease_requests_.resend();
     for (const MemberId successor : transfer_.retry()) transfer_to(successor);
-    const std::uint64_t fillers = comparison_.tick();
-    for (std::size_t open = requests_.pending(); open < fillers; ++open) {
-        // With a shorter timeout, new fillers would pile up on those still queued at the leader.
-        requests_.submit_filler(statemachine::PinMembers{}, std::chrono::seconds(10));
-    }
     reports_.send_if_due();
     snapshots_.tick();
 }
@@ -107,7 +102,8 @@ void Core::expire_requests() {
     const Expiry expiry{.now = context_.now,
                         .has_left = has_left(),
                         .hears_leader = context_.hears_leader(),
-                        .lacks_majority = peers_.lacks_majority()};
+                        .lacks_majority = peers_.lacks_majority(),
+                        .is_cut_off = is_cut_off()};
     requests_.expire(expiry);
     waits_.expire(expiry);
     reads_.expire(expiry);
@@ -176,7 +172,6 @@ Turn Core::end_turn() {
         propose_queued();
     }
     execute_some();  // Votes that arrived early may have been counted just now.
-    unwritten_.merge();
     lease_requests_.serve_confirmed();
     reads_.serve_ready();
     transfer_.respond_to_completed();
@@ -237,7 +232,7 @@ void Core::execute_some() {
             chosen_.pop();
             continue;
         }
-        const std::uint64_t cost = entry ? cost_of(entry->command, machine(), entry->caller) : 0;
+        const std::uint64_t cost = entry ? machine().cost_of(entry->command, entry->caller) : 0;
         if (entry && chosen_.postpone_first(cost)) break;
         const paxos::Chosen next = chosen_.pop();
         if (entry) {
@@ -265,12 +260,12 @@ void Core::apply(paxos::Slot slot, const statemachine::Entry& entry, std::uint64
         on_leader_start(entry.request);
     }
     if (context_.term.is_established()) {
-        add_lock_losses(applied.events, turn_);
+        add_lock_losses(applied, turn_);
         timers_.on_applied(entry.command, applied);
     }
     waits_.on_applied(entry.command, applied);
     requests_.on_applied(entry, applied, cost);
-    const std::uint64_t with_rows = cost + changed_row_cost * applied.changed.size();
+    const std::uint64_t with_rows = cost + cost_of_changes(applied);
     chosen_.charge(with_rows);
     unwritten_.add(std::move(applied.changed), with_rows, turn_);
 }
@@ -307,7 +302,7 @@ void Core::on_leader_start(const statemachine::RequestId& request) {
     if (term.start() == request) {
         if (!context_.leads()) return;
         // Everything that earlier leaders proposed has been executed, too.
-        term.establish(context_.globals().time, context_.now);
+        term.establish(context_.now);
         timers_.start();
         duties_.finalise_upgrade();
     } else if (term.is_established()) {
@@ -413,7 +408,7 @@ void Core::on_marked(statemachine::FormatLevel level) {
 // ---- Views --------------------------------------------------------------------------------------
 
 Status Core::status() const {
-    Status result = build_status({context_, peers_, upgrade_, clock_, comparison_, snapshots_});
+    Status result = build_status({context_, peers_, upgrade_, comparison_, snapshots_});
     result.waiting = waits_.size();
     result.proposals = proposals_.proposed();
     result.reads = reads_.served();

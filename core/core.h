@@ -130,6 +130,8 @@ public:
     void bound_open_bytes(std::size_t bytes) { proposals_.bound_open_bytes(bytes); }
     // Keeps a fetched snapshot back, because installing it ends a core that can still serve.
     void put_snapshots_off(bool are_put_off) { snapshots_.defer_installation(are_put_off); }
+    // The snapshot that is being fetched does not fit into memory. The fetch is repeated later.
+    void abandon_snapshot() { snapshots_.abandon(); }
 
     // ---- Storage ----
 
@@ -160,9 +162,8 @@ public:
 
     // An operator wants the newest level, and has seen that all members support it.
     void begin_upgrade() { upgrade_.begin(); }
-    bool awaits_first_upgrade() const {
-        return upgrade_.is_awaited(context_.now, context_.globals());
-    }
+    // The state's level is only replayed, so the driver must not pass requests of clients in.
+    bool awaits_upgrade() const { return upgrade_.is_awaited(context_.globals()); }
     // The driver marks the directory with this level, and calls on_marked() once that is durable.
     statemachine::FormatLevel mark_wanted() const { return upgrade_.wanted(); }
     void on_marked(statemachine::FormatLevel level);
@@ -178,6 +179,12 @@ public:
     // Returns no member if this one neither leads nor hears a leader.
     paxos::MemberId leader() const { return context_.heard_leader(); }
     bool serves() const { return context_.serves(); }
+    // This member has had no leader for so long that clients which wait for a lock or a change are
+    // better off with another one. An election is over well before that.
+    bool is_cut_off() const {
+        return !serves() && !has_left() && context_.now - served_at_ >= cut_off_ms;
+    }
+    static constexpr std::uint64_t cut_off_ms = 3'000;
     // This member has executed its last slot, so its clients must go to another one.
     bool has_left() const { return context_.has_left(); }
     Status status() const;
@@ -199,6 +206,7 @@ private:
     void expire_requests();
 
     Context context_;
+    paxos::Tick served_at_ = context_.now;
     Turn turn_;
     ClusterClock clock_;
     FormatUpgrade upgrade_;

@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "core/history_id.h"
+#include "core/membership/endpoint_list.h"
 #include "core/request_types.h"
 #include "core/status.h"
 #include "statemachine/commands.h"
@@ -17,10 +19,6 @@
 #include "statemachine/machine.h"
 
 namespace gavel::core {
-
-// In which history revisions count: another cluster's has another number, and so has that of one
-// that was made before from the same list of members. 0: there is none yet.
-using HistoryId = std::uint32_t;
 
 // Runs on the core thread against the state at the right slot: copies out what it needs (the views'
 // Ptrs may be kept) and returns at once. Null: the read failed, `failure` says why.
@@ -110,6 +108,12 @@ public:
     virtual std::uint16_t leader() const = 0;
     // Known before the first change is told of or read.
     virtual HistoryId history_id() const = 0;
+    // Identifies the cluster to its clients. A restore keeps it. It is 0 until it is known.
+    virtual HistoryId fingerprint() const = 0;
+    // The advertised client addresses of the members; null until one is known. From any thread.
+    virtual statemachine::Ptr<Endpoints> endpoints() const = 0;
+    // See Core::is_cut_off(); from any thread.
+    virtual bool is_cut_off() const = 0;
     // Of this member's state; from any thread.
     virtual statemachine::FormatLevel level() const = 0;
     // What the voters' clocks agree on; from any thread. The state's own time stands still between

@@ -1,14 +1,15 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
-#include <string_view>
 #include <variant>
 #include <vector>
 
+#include "paxos/types.h"
 #include "statemachine/commands.h"
 #include "statemachine/machine.h"
 
@@ -19,6 +20,7 @@ namespace gavel::core {
 struct Failure {
     enum class Kind : std::uint8_t {
         no_leader,        // Nothing was done.
+        not_ready,        // The cluster's format level serves no clients yet. Nothing was done.
         unreadable,       // The members could not decode the command. It will never be executed.
         needs_level,      // The cluster's format level lacks the command. Nothing was done.
         overloaded,       // A queue is full. Nothing was done.
@@ -43,6 +45,9 @@ struct Executed {
 };
 using SubmitResult = std::variant<Executed, Failure>;
 
+// Returns the lowest format level that has the command.
+statemachine::FormatLevel level_needed_by(const statemachine::Command& command);
+
 struct Submission {
     statemachine::Command command{};
     std::optional<statemachine::IdempotencyKey> idempotency{};
@@ -59,8 +64,6 @@ struct ReadOptions {
     std::chrono::milliseconds timeout{};
     bool large{};    // The query is slow, so all others are served first.
     bool watches{};  // The client awaits later changes, which a stalled member cannot deliver.
-    // The only key that the query reads, if that is known. It must live as long as the query.
-    std::string_view key{};
 };
 
 struct KeptAlive {
@@ -87,5 +90,34 @@ struct HandOverWish {
 
 // The time that each session has left unless it is kept alive.
 using Leases = std::map<statemachine::SessionId, std::chrono::milliseconds>;
+
+inline paxos::Tick deadline_after(paxos::Tick now, std::chrono::milliseconds timeout) {
+    return now + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
+}
+
+// The rules by which open requests of all kinds fail at one moment.
+struct Expiry {
+    // A restarting member is back within this time, and most clients are still waiting.
+    static constexpr std::uint64_t without_majority_ms = 2'000;
+
+    paxos::Tick now{};
+    bool has_left{};
+    bool hears_leader{};
+    bool lacks_majority{};
+    bool is_cut_off{};
+
+    bool is_past(paxos::Tick deadline) const { return has_left || deadline <= now; }
+    bool is_hopeless(paxos::Tick received_at) const {
+        return lacks_majority && now - received_at >= without_majority_ms;
+    }
+    // Returns the failure of a request that never reached a leader.
+    Failure unsent() const {
+        return {has_left ? Failure::Kind::shutting_down : Failure::Kind::no_leader};
+    }
+    // Returns the failure of a request that got no confirmation in time.
+    Failure unconfirmed() const {
+        return hears_leader && !has_left ? Failure{Failure::Kind::timed_out} : unsent();
+    }
+};
 
 }  // namespace gavel::core

@@ -47,7 +47,7 @@ struct MemberView {
     bool has_dialled{};        // Its own connection to this member is open.
     bool is_cut_off{};         // There is a leader, but it has not reached it for seconds.
     std::vector<std::uint16_t> unheard_by{};  // These cannot reach it, but this member can.
-    std::optional<Condition> condition{};     // An absent or older member has none.
+    std::optional<Condition> condition{};     // An absent member has none.
 };
 
 // What a member knows about itself and the others at one moment.

@@ -1,12 +1,11 @@
 #include "core/status_builder.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <utility>
 
 #include "proto/levels.h"
-#include "statemachine/legacy/level_1.h"
+#include "statemachine/lock_pause.h"
 
 namespace gavel::core {
 namespace {
@@ -55,16 +54,6 @@ void add_quota_alarms(std::vector<Alarm>& alarms, const statemachine::Machine& m
     add_alarm_of_use(alarms, AlarmCode::idempotency_table_usage, keys.used, keys.capacity);
 }
 
-// One of the two times is wrong. At level 1 everything ages by the difference when the later one
-// takes over, and no choice of stamps is safe in both directions.
-void add_clock_alarm(std::vector<Alarm>& alarms, const StatusSources& from) {
-    constexpr statemachine::DurationMs hour_ms = 3'600'000;
-    if (!statemachine::level_1::applies(from.context.globals().level)) return;
-    const statemachine::DurationMs ahead = from.context.wall - from.clock.time();
-    if (std::abs(ahead) < hour_ms) return;
-    alarms.push_back(make_alarm(ahead > 0 ? AlarmCode::clock_ahead : AlarmCode::clock_behind));
-}
-
 std::vector<Alarm> collect_alarms(const StatusSources& from) {
     const Context& context = from.context;
     std::vector<Alarm> alarms;
@@ -85,7 +74,10 @@ std::vector<Alarm> collect_alarms(const StatusSources& from) {
     if (auto alarm = from.upgrade.alarm(context.now, context.globals())) {
         alarms.push_back(*std::move(alarm));
     }
-    add_clock_alarm(alarms, from);
+    if (const auto left = statemachine::lock_pause_left(context.globals()); left > 0) {
+        const auto seconds = static_cast<std::uint64_t>((left + 999) / 1'000);
+        alarms.push_back(make_alarm(AlarmCode::locks_paused, {{"seconds", seconds}}));
+    }
     if (const auto source = from.snapshots.sink().source()) {
         alarms.push_back(make_alarm(AlarmCode::snapshot_fetching, {{"source", source->number}}));
     }

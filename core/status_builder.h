@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "core/context.h"
-#include "core/leader/cluster_clock.h"
 #include "core/membership/format_upgrade.h"
 #include "core/membership/peer_health.h"
 #include "core/snapshot/snapshot_transfer.h"
@@ -17,7 +16,6 @@ struct StatusSources {
     const Context& context;
     const PeerHealth& peers;
     const FormatUpgrade& upgrade;
-    const ClusterClock& clock;
     const StateComparison& comparison;
     const SnapshotTransfer& snapshots;
 };

@@ -91,6 +91,7 @@ struct Turn {
     // The leader logs the locks that operators released by force, and those whose sessions expired.
     std::vector<statemachine::Event> forced{};
     std::vector<statemachine::LockEvent> expired_locks{};
+    std::vector<statemachine::Ptr<statemachine::Session>> dismissed{};  // It logs these, too.
     std::vector<Answer> answers{};
     std::vector<paxos::LogRead> log_reads{};
     std::map<paxos::MemberId, proto::SnapshotAsk> snapshot_asks{};

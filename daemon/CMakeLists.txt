@@ -1,7 +1,5 @@
-pkg_check_modules(TOMLPP REQUIRED IMPORTED_TARGET tomlplusplus)
-
 gavel_module(daemon gavel-core gavel-persistence gavel-api gavel-net)
-gavel_module_private(daemon PkgConfig::SYSTEMD PkgConfig::TOMLPP CLI11::CLI11
+gavel_module_private(daemon PkgConfig::SYSTEMD gavel-toml CLI11::CLI11
   nlohmann_json::nlohmann_json)
 gavel_precompile(gavel-daemon <boost/asio/ip/tcp.hpp> <boost/asio/steady_timer.hpp>)
 target_compile_definitions(gavel-daemon PRIVATE GAVEL_VERSION="${PROJECT_VERSION}"

@@ -6,15 +6,15 @@
 #include <string>
 #include <vector>
 
-#include "base/standard_descriptors.h"
-#include "daemon/config/config_template.h"
+#include "base/descriptor.h"
+#include "daemon/config/help_text.h"
 #include "daemon/config/manual.h"
 #include "daemon/config/parse_options.h"
 #include "daemon/logging/complaint.h"
 #include "daemon/logging/log.h"
 #include "daemon/recover/recover.h"
 #include "daemon/service.h"
-#include "daemon/startup/unused_directory.h"
+#include "daemon/startup/data_directory.h"
 
 // Without a thread of its own, jemalloc keeps what the state's writer freed until the next commit.
 // Huge pages spare page faults. Each arena takes some of them, so the arenas are few.

@@ -1,7 +1,9 @@
 #include "daemon/service.h"
 
+#include <grp.h>
 #include <pthread.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,7 +19,9 @@
 
 #include "api/durations.h"
 #include "api/server/server.h"
-#include "daemon/access/audit.h"
+#include "api/signin/key_refresher.h"
+#include "base/text_format.h"
+#include "core/membership/address_book.h"
 #include "daemon/config/settings.h"
 #include "daemon/logging/complaint.h"
 #include "daemon/logging/log.h"
@@ -25,16 +29,13 @@
 #include "daemon/node/node.h"
 #include "daemon/process/manager_patience.h"
 #include "daemon/process/notify.h"
-#include "daemon/process/pid_one.h"
-#include "daemon/process/stop_signals.h"
-#include "daemon/process/systemd_credentials.h"
+#include "daemon/process/signals.h"
 #include "daemon/startup/bootstrap.h"
 #include "daemon/startup/data_directory.h"
 #include "daemon/startup/join.h"
 #include "daemon/startup/listening.h"
-#include "daemon/startup/unused_directory.h"
+#include "daemon/tls/credential_checks.h"
 #include "daemon/tls/tls_manager.h"
-#include "daemon/version.h"
 #include "persistence/failure.h"
 #include "tls/token.h"
 
@@ -65,14 +66,14 @@ bool looks_for_leaks() {
 }
 
 // A member keeps to its maps by cutting and refusing. What was chosen it must store all the same,
-// and a leader with larger maps may have chosen much. So LMDB gets room for the largest state
-// twice. That is address space: a file has it only when needed.
+// and a leader with larger maps may have chosen much. So the log's LMDB map gets 32 GiB more.
+// That is address space: a file has it only when needed.
 std::uint64_t bytes_beyond_a_map(const Options& options) {
     constexpr std::uint64_t wanted = 32ULL << 30;
     rlimit limit{};
     if (getrlimit(RLIMIT_AS, &limit) != 0) return wanted;
-    const std::uint64_t maps = options.log_map_bytes + options.state_map_bytes;
-    const std::uint64_t left = limit.rlim_cur - std::min<std::uint64_t>(limit.rlim_cur, maps);
+    const std::uint64_t left =
+        limit.rlim_cur - std::min<std::uint64_t>(limit.rlim_cur, options.log_map_bytes);
     return std::min(wanted, left / 16 >> 20 << 20);
 }
 
@@ -123,12 +124,50 @@ void make_room_for_connections(api::ServerOptions& http) {
     http.connections_max = std::min(http.connections_max, files - own_descriptors);
 }
 
-void allow_own_names(Options& options) {
-    options.http.checks_host_on_every_listener = !options.http.hosts.empty();
-    options.http.hosts.push_back(options.listen.host);
-    if (options.consul_listen) options.http.hosts.push_back(options.consul_listen->host);
-    const auto advertised = parse_client_url(options.advertise);
-    if (advertised) options.http.hosts.push_back(advertised->address.host);
+// Clients may use each name that the cluster knows, also without its domain.
+void allow_own_names(Options& options, const persistence::LogStore& log) {
+    const persistence::Identity& identity = log.identity();
+    const core::AddressBook book(
+        {identity.name, identity.member, identity.peer_address, identity.contacts},
+        given_addresses(options, identity), log.addresses());
+    std::vector<std::string> names{book.own().host, options.host_name, options.listen.host};
+    for (const statemachine::Member& member : founders_of(identity)) {
+        if (const auto address = parse_address(member.peer_address)) names.push_back(address->host);
+    }
+    for (const auto& [name, address] : options.peer_addresses) names.push_back(address.host);
+    if (options.consul_listen) names.push_back(options.consul_listen->host);
+    if (const auto url = parse_client_url(options.advertise)) names.push_back(url->address.host);
+    for (const Address& member : options.join) names.push_back(member.host);
+
+    std::vector<std::string>& hosts = options.http.hosts;
+    options.http.checks_host_on_every_listener = !hosts.empty();
+    for (const std::string& name : names) {
+        if (name.empty() || is_numeric({name})) continue;
+        hosts.insert(hosts.end(), {name, name.substr(0, name.find('.'))});
+    }
+}
+
+Result<std::optional<gid_t>, ConfigError> socket_group_of(const Options& options) {
+    using Group = std::optional<gid_t>;
+    const std::string& name = options.access.socket_group;
+    if (name.empty()) return Group();
+    if (const group* found = ::getgrnam(name.c_str())) return Group(found->gr_gid);
+    if (const auto id = parse_integer<gid_t>(name)) return id;
+    return ConfigError{"--socket-group: the group '" + name +
+                       "' does not exist; create it, or remove the option"};
+}
+
+// LMDB identifies a reader by its process ID, which a member in another container may have too.
+int check_in_child_process(const Options& options) {
+    const pid_t child = ::fork();
+    if (child == 0) {
+        const auto error = check_directory(options);
+        std::_Exit(error ? refuse(options, *error) : 0);
+    }
+    int status = 0;
+    if (child > 0 && ::waitpid(child, &status, 0) == child && WIFEXITED(status))
+        return WEXITSTATUS(status);
+    return refuse(options.data_dir.string() + ": is in use by a member, and could not be checked");
 }
 
 // Called by the core's loop: it turns, so the watchdog may know.
@@ -158,7 +197,7 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
             .given = given_addresses(options, identity),
             .client_address = options.advertise,
             .host_name = options.host_name,
-            .version = std::string(version()),
+            .version = GAVEL_VERSION,
             .protocol = options.protocol,
             .log_retain = options.log_retention,
             .peer_queue_bytes = options.peer_queue_bytes,
@@ -172,16 +211,19 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
 Result<std::optional<statemachine::AddToken>, ConfigError> first_operator_of(
     const Options& options) {
     using First = std::optional<statemachine::AddToken>;
-    // People delete it after the founding, which alone demands it
+    std::optional<tls::TokenDigest> proof = options.access.first_token_digest;
+    // The file may be deleted after the bootstrap, which alone requires it
     // (daemon/startup/data_directory.cc).
     std::error_code unknown;
-    const std::string& path = options.access.first_token_file;
-    if (!std::filesystem::exists(path, unknown)) return First();
-    const auto& token = options.access.first_token.read(path);
-    if (!token) return token.error();
-    const tls::TokenDigest proof = tls::digest_token(*token).value();
-    return First({.id = proof.id,
-                  .digest = std::string(proof.digest_text()),
+    if (const std::string& path = options.access.first_token_file;
+        std::filesystem::exists(path, unknown)) {
+        const auto& token = options.access.first_token.read(path);
+        if (!token) return token.error();
+        proof = tls::digest_token(*token);
+    }
+    if (!proof) return First();
+    return First({.id = proof->id,
+                  .digest = std::string(proof->digest_text()),
                   .identity = "admin",
                   .note = "the first token"});
 }
@@ -195,10 +237,19 @@ void connect_audit(Options& options, const std::shared_ptr<AuditLog>& audit) {
         access.audit_stops_service = std::bind_front(&AuditLog::is_broken, audit);
 }
 
+void connect_key_refresher(api::AccessOptions& access) {
+    access.key_refresher = std::make_shared<api::signin::KeyRefresher>(access.audit);
+    access.alarms = [others = access.alarms, refresher = access.key_refresher] {
+        std::vector<Alarm> alarms = refresher->alarms();
+        std::ranges::move(others(), std::back_inserter(alarms));
+        return alarms;
+    };
+}
+
 using NodeResult = Result<std::unique_ptr<Node>, persistence::StorageError>;
 
 // Recovery: from nothing to a member that listens for its peers.
-NodeResult open_node(const Options& options, const std::vector<Address>& peer_listen,
+NodeResult open_node(Options& options, const std::vector<Address>& peer_listen,
                      TlsManager& tls_manager) {
     const ManagerPatience patience;
     const DamageWatch watch;
@@ -211,19 +262,20 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     if (!first_operator) return persistence::StorageError{first_operator.error().what};
     std::optional<ExitOnStopSignal> stop(std::in_place);
     const persistence::Identity identity = log->store.identity();
-    auto state = persistence::StateStore::open({.folder = options.data_dir,
-                                                .owner = identity,
-                                                .map_bytes = options.state_map_bytes,
-                                                .beyond_bytes = bytes_beyond_a_map(options)});
+    auto state = persistence::StateStore::open(
+        {.folder = options.data_dir, .owner = identity, .map_bytes = options.state_map_bytes});
     if (!state) return state.error();
+    allow_own_names(options, log->store);
     auto of_node = node_options(options, identity);
     of_node.requires_access = options.access.is_required;
     of_node.joins_with_access =
         log->has_joined_with_access || !options.access.join_token_file.empty();
     of_node.first_operator = *first_operator;
+    of_node.listener_alarms = open_listener_alarms(options);
     of_node.peer_listen = peer_listen;
     of_node.peer_tls = {.keyring = tls_manager.for_peers(),
                         .allows_plain = options.tls.peers.mode() != api::TlsMode::require};
+    of_node.client_keyring = tls_manager.client_keyring();
     of_node.on_peer_encryption = std::bind_front(&TlsManager::update_members, &tls_manager);
     of_node.audit_alarms = options.http.access.alarms;
     of_node.other_alarms = [of_tls = options.http.tls.status,
@@ -254,9 +306,8 @@ void reload(const Options& given, const ReadOptionsAgain& read_again, TlsManager
 }
 
 sigset_t handled_signals() {
-    sigset_t set;
-    sigemptyset(&set);
-    for (const int signal : {SIGTERM, SIGINT, SIGHUP, removed_signal}) sigaddset(&set, signal);
+    sigset_t set = stop_signals();
+    for (const int signal : {SIGHUP, removed_signal}) sigaddset(&set, signal);
     return set;
 }
 
@@ -293,13 +344,7 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
         log::write(log::stopping, {signal == removed_signal ? log::Field("reason", "removed")
                                                             : log::Field("signal", signal)});
         // Whoever asks twice does not want to wait; that the member was removed is no second time.
-        sigset_t impatient;
-        sigemptyset(&impatient);
-        for (const int ends : {SIGTERM, SIGINT}) {
-            sigaddset(&impatient, ends);
-            exit_on_signal(ends);
-        }
-        pthread_sigmask(SIG_UNBLOCK, &impatient, nullptr);
+        unblock_stop_signals();
         return signal == removed_signal ? End::removed : End::asked;
     }
 }
@@ -327,7 +372,6 @@ int give_up_founding(const Options& options) {
 }  // namespace
 
 int check_service(const Options& options) {
-    for (const std::string& notice : options.notices) complain(notice);
     std::signal(SIGBUS, end_for_want_of_a_page);
     if (uses_hidden_credentials(options.tls)) {
         complain(
@@ -339,7 +383,9 @@ int check_service(const Options& options) {
     const auto first_operator = first_operator_of(options);
     if (!first_operator) return refuse(first_operator.error().what);
     if (const auto error = AuditLog::check(options.access.audit_file)) return refuse(error->what);
+    if (const auto group = socket_group_of(options); !group) return refuse(group.error().what);
     const auto error = check_directory(options);
+    if (error && error->is_in_use) return check_in_child_process(options);
     return error ? refuse(options, *error) : 0;
 }
 
@@ -355,42 +401,34 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     make_room_for_connections(options.http);
     options.http.access_log = std::bind_front(log_request, options.logs_traces);
     log::set_format(options.log_format.value_or(log::format_for_stderr()));
-    for (const std::string& notice : options.notices) remark(notice);
-    allow_own_names(options);
+    const auto socket_group = socket_group_of(options);
+    if (!socket_group) return refuse(socket_group.error().what);
+    options.http.access.socket_group = *socket_group;
     const auto tls_manager = TlsManager::open(options.tls);
     if (!tls_manager) return refuse(tls_manager.error().what);
     options.http.tls = (*tls_manager)->for_clients();
     const auto audit = AuditLog::open(options.access.audit_file);
     if (!audit) return refuse(audit.error().what);
     connect_audit(options, *audit);
+    connect_key_refresher(options.http.access);
 
     const auto for_clients = addresses_to_bind(options.listen);
     const auto for_peers = addresses_to_bind(options.peer_listen);
     std::vector listeners{for_clients, for_peers};
     if (options.consul_listen) listeners.push_back(addresses_to_bind(*options.consul_listen));
     if (std::ranges::any_of(listeners, &std::vector<Address>::empty)) return 0;
-    if (const auto free = can_listen(listeners); !free) {
-        return refuse(free.error().what);
-    }
-    if (options.is_socket_given && !options.socket.empty()) {
-        if (const auto free = can_listen_at(options.socket); !free) {
-            return refuse(free.error().what);
-        }
-    }
-    if (!options.consul_socket.empty()) {
-        if (const auto free = can_listen_at(options.consul_socket); !free)
-            return refuse(free.error().what);
-    }
+    const std::vector sockets{options.is_socket_given ? options.socket : "", options.consul_socket};
+    if (const auto free = can_listen(listeners, sockets); !free) return refuse(free.error().what);
     auto node = open_node(options, for_peers, **tls_manager);
     if (!node) return refuse(options, node.error());
     auto server = std::make_unique<api::Server>(**node, options.http);
     const auto port = server->listen(for_clients);
     if (!port) return refuse(port.error().what);
     if (options.consul_listen) {
-        const auto other = server->listen_as_consul(listeners.back());
+        const auto other = server->listen(listeners.back(), api::Server::Api::consul);
         if (!other) return refuse(other.error().what);
     } else if (!options.consul_socket.empty()) {
-        const auto other = server->listen_as_consul_at(options.consul_socket);
+        const auto other = server->listen_at(options.consul_socket, api::Server::Api::consul);
         if (!other) return refuse(other.error().what);
     }
     const auto socket =
@@ -403,8 +441,9 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
         const ManagerPatience patience;  // The log behind the state is executed again.
         (*node)->start();
     }
+    options.http.access.key_refresher->start(**node);
     server->start();
-    log::write(log::serving, {{"version", version()},
+    log::write(log::serving, {{"version", GAVEL_VERSION},
                               {"listen", to_string(options.listen)},
                               {"peer_listen", to_string(options.peer_listen)},
                               {"data_dir", options.data_dir.string()},
@@ -428,6 +467,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     const ManagerPatience patience;
     if (end == End::asked) drain(**node, options.drain_time);
     (*node)->hand_over(hand_over_patience);
+    options.http.access.key_refresher->stop();
     server->stop(drain_bound);
     (*node)->stop();
     log::write(log::stopped);

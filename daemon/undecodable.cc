@@ -1,5 +1,7 @@
 #include "daemon/undecodable.h"
 
+#include <absl/strings/str_split.h>
+
 #include "base/text_format.h"
 #include "proto/codec.h"
 
@@ -7,15 +9,11 @@ namespace gavel::daemon {
 
 std::optional<Slots> parse_slots(std::string_view text) {
     Slots slots;
-    while (!text.empty()) {
-        const std::string_view one = text.substr(0, text.find(','));
-        const std::uint64_t number = parse_integer(one).value_or(0);
-        if (number == 0) return {};
+    if (text.empty()) return slots;
+    for (const auto one : absl::StrSplit(absl::string_view(text.data(), text.size()), ',')) {
+        const std::uint64_t number = parse_integer({one.data(), one.size()}).value_or(0);
         slots.insert({number});
-        if (slots.size() > skipped_slots_max) return {};
-        text.remove_prefix(one.size());
-        if (text == ",") return {};
-        if (!text.empty()) text.remove_prefix(1);
+        if (number == 0 || slots.size() > skipped_slots_max) return {};
     }
     return slots;
 }

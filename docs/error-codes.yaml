@@ -1,5 +1,5 @@
 # When each error code occurs and what to do about it. The error reference is generated from this file
-# and from api/problem.cc, which defines the status and the title of each code.
+# and from api/problem_codes.h, which defines the status and the title of each code.
 malformed-request: >-
   The request is not valid HTTP: it is incomplete, has an ambiguous length or a folded header, or does not
   have exactly one `Host`. The connection is closed; fix the client.
@@ -14,15 +14,18 @@ bad-name: >-
   The name is invalid. A name is UTF-8 with no control characters, and no segment that is empty, `.` or `..`. A
   lock name has 1 to 400 bytes. A key name has up to 2,048 bytes, or 400 until the upgrade is finalised.
 bad-header: >-
-  A condition, `Gavel-Lock`, `Idempotency-Key`, `Content-Type`, `Gavel-Author`, `Gavel-Reason` or
-  `Last-Event-ID` is invalid. Correct the header that `detail` names.
+  A condition, `Gavel-Lock`, `Idempotency-Key`, `Content-Type`, `Gavel-Author`, `Gavel-Reason`,
+  `If-Cluster`, `If-Locks-Held` or `Last-Event-ID` is invalid. Correct the header that `detail` names.
 unsupported-header: >-
   The write has a condition, `Gavel-Lock` or `Content-Range` that it does not support, or an unknown `Gavel-`
   header. Remove or correct the header.
 unsupported-mode: >-
   The lock `mode` is unknown. Use `exclusive` or `shared`.
 value-not-json: >-
-  The content type is JSON, but the value is not valid JSON. Correct the value or the content type.
+  The content type is JSON, but the value is not valid JSON. Correct the value, or state another content type.
+value-not-text: >-
+  The key has a content type with `charset=utf-8`, but the value is not UTF-8. Correct the value, or state another
+  content type.
 tls-required: >-
   The client sent plain HTTP to a port that requires TLS, and the connection is closed. Use an `https://`
   endpoint.
@@ -43,8 +46,8 @@ origin-not-allowed: >-
 not-found: >-
   The resource does not exist. Check the path.
 session-not-found: >-
-  The session expired, was closed, was asked to release its locks, or never existed. Stop relying on its locks
-  and create a new session.
+  The session expired, was closed, never existed, or was asked to stop, as `asked_to_let_go` then says. Stop
+  the work under its locks, close it, and create a new session.
 key-not-found: >-
   The key does not exist, or did not exist at the requested revision.
 member-not-found: >-
@@ -66,8 +69,8 @@ method-not-allowed: >-
 request-timeout: >-
   The headers or the body arrived too slowly, and the connection is closed. Retry on a new connection.
 lock-held: >-
-  The lock was not granted within `wait`; `holders`, `holder_count` and `position` describe its state. Wait
-  longer, or try again with a new `Idempotency-Key`.
+  The lock was not granted within `wait`; `holders`, `holder_count` and `position` describe its state. It has
+  no holder during a lock-delay or the pause after a restore. Wait longer, or try again with a new `Idempotency-Key`.
 deadlock: >-
   Waiting would cause a deadlock; `cycle` lists up to 16 of the waits involved. Release a lock and retry, or
   acquire all the locks in one request.
@@ -88,6 +91,12 @@ not-holder: >-
 stale-token: >-
   The fencing token is no longer current, or a retried acquire has since lost its lock; `token` is the current
   one, or 0. Stop the protected work and acquire the lock again.
+key-not-ephemeral: >-
+  A put with `session` would turn an ordinary key into one that is deleted with the session. Use another key,
+  delete this one first, or send `If-Match` to replace it.
+key-is-ephemeral: >-
+  A rollback cannot change a key that is or was ephemeral. It found only such keys, or one that has replaced an ordinary value.
+  Put the old value yourself, or list the key in `except`.
 too-much-at-once: >-
   The request would delete, read or compare too much, and was not executed; `limit` names the limit and `most`
   gives its value. Split the request.
@@ -136,8 +145,11 @@ unsupported-encoding: >-
 expectation-failed: >-
   The `Expect` header is not `100-continue`. Remove it.
 host-not-allowed: >-
-  The request has an unknown `Host`. Loopback listeners and the Unix socket always check it, and other
-  listeners do with `--hosts`. Use an IP address, `localhost` or a configured name.
+  The request has an unknown `Host`. Use an IP address, `localhost` or the member's own name, or add the
+  name to `--hosts`.
+wrong-cluster: >-
+  `If-Cluster` names another cluster than the member's. Check the endpoints. If the cluster was bootstrapped
+  again, restart the client, or run `gavel login` again.
 idempotency-key-reused: >-
   The `Idempotency-Key` was already used with a different method, target, body, `Content-Type`, `Gavel-Lock`
   or condition. Use a new key for each write.
@@ -174,8 +186,8 @@ request-too-old: >-
   The member restarted or sent too many later requests before this one was applied, so it was not executed.
   Retry it.
 not-ready: >-
-  The member cannot serve requests yet, or has not loaded the access control state. Use another member, or
-  retry later.
+  The member cannot serve requests yet, has not loaded the access control state, or is waiting for the cluster
+  to raise an old format level. Use another member, or retry later.
 rights-changed: >-
   The caller's permissions changed during a long poll, or the issuer changed during a sign-in. Send the
   request again.

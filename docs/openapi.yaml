@@ -1,13 +1,19 @@
 openapi: 3.1.0
 info:
   title: Gavel
-  version: 0.1.0
+  version: 0.4.0
   summary: A replicated lock and configuration service.
   description: >-
     Any member accepts any request. Every GET route supports HEAD, and every route supports OPTIONS. Every
     response carries Gavel-Revision, Gavel-Leader and X-Request-Id. docs/http-api.md describes the
     conventions. `x-needs` gives the permission that an operation requires when access control is enabled. A
     boolean query parameter is `true` or `false`, in upper or lower case.
+
+
+    Every operation also accepts two headers that keep a client with its cluster. With `If-Cluster: FINGERPRINT`,
+    the value of an earlier Gavel-Cluster, a member of another cluster executes nothing and returns 421
+    `wrong-cluster`, and one that does not know its cluster yet returns 503 `no-leader`. With `Known-Endpoints: TAG`,
+    which is `0` at first, the response has Gavel-Endpoints if the member's list has another tag.
 servers:
   - url: /
     description: The member that serves this document. Configure a generated client with a member's address.
@@ -55,6 +61,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Location: {required: true, schema: {type: string}}
           content:
             application/json:
@@ -86,6 +94,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Link: {$ref: '#/components/headers/Link'}
           content:
@@ -125,6 +135,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
           content:
             application/json:
@@ -141,16 +153,42 @@ paths:
       tags: [sessions]
       operationId: endSession
       x-needs: Ownership of the session, or administrator rights. An anonymous session requires permission for all its locks, waits and keys.
-      summary: Close a session, releasing its locks and cancelling its waits.
+      summary: Close a session, releasing its locks and cancelling its waits, or ask its client to stop.
+      description: >-
+        Without `force`, the caller is the session's client and has stopped its work. An administrator's request
+        for a session of another identity always counts as `force=true`.
       parameters:
+        - name: force
+          in: query
+          description: The session belongs to another client. If it holds a lock, it is asked to stop.
+          schema: {type: boolean, default: false}
+        - $ref: '#/components/parameters/AskFirst'
+        - name: reason
+          in: query
+          description: With `force`, why the session is closed. The default is the header Gavel-Reason.
+          schema: {type: string, maxLength: 256}
+        - $ref: '#/components/parameters/ForcedBy'
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
+        '202':
+          description: The session was asked to stop, and still holds its locks.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Asked'}
         '204':
           description: The session was closed.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -167,12 +205,13 @@ paths:
     post:
       tags: [sessions]
       operationId: keepSessionAlive
-      x-needs: Ownership of the session. Any caller that may create sessions can renew an anonymous session.
+      x-needs: Ownership of the session. An anonymous session can be renewed only by a caller that may create sessions.
       summary: Renew a session for a full TTL, counted from when the request was sent.
       description: >-
         The response lists the session's locks according to the responding member, which may lag. The list is
         omitted if that member does not know the session yet, or if the caller may not see all of it. A
-        session that was asked to release its locks gets 404.
+        session that was asked to stop gets 404 with `asked_to_let_go`. Its client must stop its work, and
+        should then close the session.
       responses:
         '200':
           description: Confirmed by the leader.
@@ -180,6 +219,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -191,7 +232,7 @@ paths:
                   expires_in: {$ref: '#/components/schemas/Duration'}
                   leader_start: {$ref: '#/components/schemas/LeaderStart'}
                   held:
-                    description: The locks that the session holds. Version 0.2.0 lists only the first 1,024.
+                    description: The locks that the session holds.
                     type: array
                     items:
                       type: object
@@ -222,12 +263,25 @@ paths:
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
+        '202':
+          description: The session belongs to another identity. It was asked to stop, and still holds its locks.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Asked'}
         '204':
           description: The session was closed.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -262,6 +316,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Link: {$ref: '#/components/headers/Link'}
           content:
@@ -320,6 +376,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/HeldTogether'}
@@ -329,6 +387,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/HeldTogether'}
@@ -368,8 +428,8 @@ paths:
           in: query
           description: >-
             Leave the queue when no request for this wait has been open for this long (1s to 10m). By default
-            the session stays queued until `wait` elapses. Requires format level 5; otherwise 409
-            `needs-level`.
+            an existing session stays queued until `wait` elapses. A session that `ttl` creates leaves as soon as
+            its client disconnects, or after 10s if the request has an Idempotency-Key.
           schema: {$ref: '#/components/schemas/Duration'}
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -385,6 +445,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Held'}
@@ -394,6 +456,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Held'}
@@ -413,7 +477,7 @@ paths:
       tags: [locks]
       operationId: releaseLock
       x-needs: Ownership of the session, or `acquire` on the lock for an anonymous session. With `force`, `break` on the lock.
-      summary: Release a lock, or leave its queue.
+      summary: Release a lock, leave its queue, or break it.
       parameters:
         - name: session
           in: query
@@ -426,25 +490,18 @@ paths:
         - name: force
           in: query
           description: >-
-            Take the lock from all holders, or from those that `session` and `token` select. Without either,
-            this also cancels a lock-delay.
+            Break the lock: ask all holders to stop, or those that `session` and `token` select. With
+            `ask_first=false`, this cancels a lock-delay if neither is given. From format level 9, the `token` of
+            the last release cancels only the lock-delay.
           schema: {type: boolean, default: false}
-        - name: ask_first
-          in: query
-          description: >-
-            With `force`, ask the holders to release the lock, and return 202. Their sessions then get 404 for
-            keep-alives and acquires, and keep their locks until they release them or expire. This does not
-            cancel a lock-delay. Requires format level 5; otherwise 409 `needs-level`.
-          allowEmptyValue: true
-          schema: {type: boolean, default: false}
+        - $ref: '#/components/parameters/AskFirst'
         - name: reason
           in: query
-          description: The reason for a forced release; required with `force`. It appears as `comment` in `last_release`.
+          description: >-
+            The reason for a forced release. `force` requires it, here or in the header Gavel-Reason. It appears as
+            `comment` in `last_release`.
           schema: {type: string, minLength: 1, maxLength: 256}
-        - name: author
-          in: query
-          description: The author of a forced release. It is not verified.
-          schema: {type: string, maxLength: 256}
+        - $ref: '#/components/parameters/ForcedBy'
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
@@ -453,6 +510,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -463,19 +522,16 @@ paths:
                   left_queue: {type: boolean, const: true}
                   revision: {$ref: '#/components/schemas/Revision'}
         '202':
-          description: 'With `ask_first`: the holders were asked to release the lock, and still hold it.'
+          description: 'With `force`: the holders were asked to stop, and still hold the lock.'
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
-              schema:
-                type: object
-                required: [asked, revision]
-                properties:
-                  asked: {type: boolean, const: true}
-                  revision: {$ref: '#/components/schemas/Revision'}
+              schema: {$ref: '#/components/schemas/Asked'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -508,6 +564,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -523,11 +581,49 @@ paths:
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
+  /v1/lock-pause:
+    delete:
+      tags: [locks]
+      operationId: resumeLocks
+      x-needs: Administrator rights.
+      summary: End the pause of locks after a restore or recovery.
+      description: >-
+        A recovered cluster grants no locks until the holders of the old cluster must have stopped. End the pause
+        early only if you know that all of them have.
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+      responses:
+        '200':
+          description: Locks are not paused.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [resumed, revision]
+                properties:
+                  resumed: {description: Whether locks were paused before this request., type: boolean}
+                  revision: {$ref: '#/components/schemas/Revision'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
   /v1/config:
     get:
       tags: [config]
       operationId: listKeys
-      x-needs: '`read` on some key with the prefix, and `history` for an old revision.'
+      x-needs: '`read` on some key with the prefix, and `history` for a revision before `read` was granted.'
       summary: List keys and values, at the current or an earlier revision.
       description: >-
         All pages are read at the revision of the first page. If that revision is no longer in the key
@@ -559,6 +655,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Link: {$ref: '#/components/headers/Link'}
           content:
@@ -597,7 +695,7 @@ paths:
     get:
       tags: [config]
       operationId: getKey
-      x-needs: '`read` on the key, and `history` for an old revision.'
+      x-needs: '`read` on the key, and `history` for a revision before `read` was granted.'
       summary: Get a key's raw value, or a JSON document with its metadata.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -614,6 +712,7 @@ paths:
             to be deleted. A timeout returns 304.
           schema: {$ref: '#/components/schemas/Duration'}
         - $ref: '#/components/parameters/AtRevision'
+        - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
       responses:
@@ -623,6 +722,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
             X-Content-Type-Options: {description: '`nosniff` for a raw value.', schema: {type: string}}
             Content-Security-Policy: {description: '`sandbox` for a raw value.', schema: {type: string}}
@@ -632,7 +733,7 @@ paths:
             Gavel-Version: {$ref: '#/components/headers/Number'}
             Gavel-Author: {description: 'The author of the last change, if one was given.', schema: {type: string}}
             Gavel-Identity: {description: 'The identity that made the last change, unless it was anonymous.', schema: {type: string}}
-            Gavel-Reason: {description: 'The author of the last change, if one was given.', schema: {type: string}}
+            Gavel-Reason: {description: 'The reason for the last change, if one was given.', schema: {type: string}}
             Gavel-Session: {description: The session that owns an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
@@ -643,13 +744,15 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             ETag: {$ref: '#/components/headers/ETag'}
             Last-Modified: {$ref: '#/components/headers/LastModified'}
             Gavel-Create-Revision: {$ref: '#/components/headers/Number'}
             Gavel-Version: {$ref: '#/components/headers/Number'}
             Gavel-Author: {description: 'The author of the last change, if one was given.', schema: {type: string}}
             Gavel-Identity: {description: 'The identity that made the last change, unless it was anonymous.', schema: {type: string}}
-            Gavel-Reason: {description: 'The author of the last change, if one was given.', schema: {type: string}}
+            Gavel-Reason: {description: 'The reason for the last change, if one was given.', schema: {type: string}}
             Gavel-Session: {description: The session that owns an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
         '400': {$ref: '#/components/responses/Problem'}
@@ -673,19 +776,24 @@ paths:
           in: query
           description: >-
             Make the key ephemeral, so that it is deleted with this session. A put without this parameter
-            makes the key permanent.
+            makes the key permanent. From format level 9, a put without a condition gets 409 `key-not-ephemeral`
+            if the key exists and is permanent.
           schema: {$ref: '#/components/schemas/SessionId'}
         - $ref: '#/components/parameters/GavelLock'
+        - $ref: '#/components/parameters/IfLocksHeld'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Author'
         - $ref: '#/components/parameters/Reason'
+        - $ref: '#/components/parameters/KeepType'
       requestBody:
         required: true
         description: >-
           The value, up to 1 MiB. It is stored with its Content-Type, which may be any type, including
-          `application/json`. A missing type or `*/*` is stored as `application/octet-stream`. A
+          `application/json`. With a missing type, `*/*` or `application/x-www-form-urlencoded`, an existing key
+          keeps its type and the value must be valid for it. Without a type, a new key gets
+          `application/json` under a schema, and otherwise `application/octet-stream`. A
           Content-Encoding is rejected.
         content:
           # Text comes first and JSON is not listed, or generated clients would send a Blob as `{}`.
@@ -698,6 +806,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             ETag: {$ref: '#/components/headers/ETag'}
           content:
             application/json:
@@ -708,6 +818,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             ETag: {$ref: '#/components/headers/ETag'}
           content:
             application/json:
@@ -730,15 +842,22 @@ paths:
       tags: [config]
       operationId: deleteKey
       x-needs: '`write` on every key that the request could delete, and `read` for a condition.'
-      summary: Delete a key, or with `recursive` the key and all keys under it.
+      summary: Delete a key, or with `recursive` a tree of keys.
       parameters:
         - name: recursive
           in: query
           description: >-
-            Delete the key and every key that starts with its name and a slash, at one revision. More than
-            10,000 keys fail with 409 `too-much-at-once`. Cannot be combined with If-Match or If-None-Match.
+            Delete every key under a tree such as `app/`, at one revision. That needs format level 9. Without the
+            slash, the key `app` is deleted, too. More than 10,000 keys fail with 409 `too-much-at-once`. Cannot
+            be combined with If-Match or If-None-Match.
+          schema: {type: boolean, default: false}
+        - name: dry_run
+          in: query
+          description: Give the response of the real request, without deleting anything.
+          allowEmptyValue: true
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/GavelLock'
+        - $ref: '#/components/parameters/IfLocksHeld'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -751,6 +870,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -759,6 +880,7 @@ paths:
                 properties:
                   key: {$ref: '#/components/schemas/KeyName'}
                   revision: {$ref: '#/components/schemas/Revision'}
+                  dry_run: {type: boolean, const: true}
                   deleted: {description: The number of keys that a recursive delete removed., type: integer}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -776,7 +898,7 @@ paths:
     get:
       tags: [config]
       operationId: getHistory
-      x-needs: '`read` on the key, and `history` for an old revision.'
+      x-needs: '`read` on the key, and `history` for a revision before `read` was granted.'
       summary: List a key's changes, newest first, or compare two of its revisions.
       parameters:
         - name: key
@@ -799,6 +921,7 @@ paths:
           schema: {$ref: '#/components/schemas/Revision'}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/CursorInQuery'
       responses:
@@ -808,6 +931,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Link: {$ref: '#/components/headers/Link'}
           content:
@@ -831,7 +956,7 @@ paths:
       operationId: eraseHistory
       x-needs: Administrator rights.
       summary: Erase all previous values of a key.
-      description: Afterwards, watches of the key (below format level 8, all watches) cannot resume from a position before the last erased value.
+      description: Afterwards, watches of the key cannot resume from a position before the last erased value.
       parameters:
         - name: key
           in: query
@@ -846,13 +971,15 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/PastErased'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
-        '409': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
@@ -863,15 +990,16 @@ paths:
     post:
       tags: [config]
       operationId: rollBack
-      x-needs: '`read` and `write` on all its keys, and `history` for an old revision.'
+      x-needs: '`read`, `write` and `history` on all its keys.'
       summary: Atomically restore a key, or all keys with a prefix, to an earlier revision.
       parameters:
         - name: dry_run
           in: query
-          description: Report the changes without making them.
+          description: Report the changes without making them, or fail as the real request would.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/GavelLock'
+        - $ref: '#/components/parameters/IfLocksHeld'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Author'
         - $ref: '#/components/parameters/Reason'
@@ -888,12 +1016,15 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RolledBack'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
@@ -920,9 +1051,11 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/GavelLock'
+        - $ref: '#/components/parameters/IfLocksHeld'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Author'
         - $ref: '#/components/parameters/Reason'
+        - $ref: '#/components/parameters/KeepType'
       requestBody:
         required: true
         content:
@@ -936,6 +1069,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Transacted'}
@@ -969,6 +1104,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
           content:
             application/json:
@@ -1013,6 +1150,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Last-Modified: {$ref: '#/components/headers/LastModified'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
             X-Content-Type-Options: {schema: {type: string, const: nosniff}}
@@ -1055,6 +1194,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -1088,6 +1229,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
@@ -1117,6 +1260,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
           content:
             application/json:
@@ -1152,6 +1297,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
@@ -1179,6 +1326,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
@@ -1199,7 +1348,7 @@ paths:
       tags: [config]
       operationId: setQuotaOfPrefix
       x-needs: '`quota` on the prefix.'
-      summary: Set or replace the quota of a prefix.
+      summary: Create or change the quota of a prefix.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -1214,6 +1363,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
@@ -1242,6 +1393,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
@@ -1264,7 +1417,8 @@ paths:
       description: >-
         At least one of `prefix`, `key`, `locks` and `members` is required; the first three may be repeated.
         The events are `put`, `delete`, `lock`, `member`, `bookmark`, `reset` and `access`. Only the last
-        event of a revision has an `id`, which is the position to resume from.
+        event of a revision has an `id`, which is the position to resume from. If the request has
+        Known-Endpoints, the stream or long poll also ends when the members' addresses change.
       parameters:
         - $ref: '#/components/parameters/WatchedPrefixes'
         - $ref: '#/components/parameters/WatchedKeys'
@@ -1279,8 +1433,9 @@ paths:
         - name: consistency
           in: query
           description: >-
-            Requires `wait`. With `linearizable`, a response without `more` covers every write that was completed
-            before the request, and a member without a quorum returns an error. The default is `stale`.
+            By default, a member that has had no leader for 3s closes the stream, and responds to long polls and
+            new streams with 503 `no-leader`. With `stale`, it keeps serving them. `linearizable` requires `wait`: a
+            response without `more` then covers every write that was completed before the request.
           schema: {type: string, enum: [linearizable, stale]}
         - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/LastEventId'
@@ -1292,6 +1447,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Cache-Control: {description: '`no-store` for a stream.', schema: {type: string}}
             X-Accel-Buffering: {description: '`no` for a stream.', schema: {type: string}}
@@ -1335,12 +1492,19 @@ paths:
         This is the stream of `/v1/watch`, but the type of each event is in the `event` field of its data. The
         stream starts with `retry: 500`. At least one of `prefix`, `key`, `locks` and `members` is required.
       parameters:
+        - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/WatchedPrefixes'
         - $ref: '#/components/parameters/WatchedKeys'
         - $ref: '#/components/parameters/WatchedLocks'
         - $ref: '#/components/parameters/WatchedMembers'
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Snapshot'
+        - name: consistency
+          in: query
+          description: >-
+            By default, a member that has had no leader for 3s closes the stream, and sends only `retry: 1000` on a
+            new one. With `stale`, it keeps serving them.
+          schema: {type: string, enum: [stale]}
         - $ref: '#/components/parameters/LastEventId'
         - $ref: '#/components/parameters/Heartbeat'
       responses:
@@ -1350,6 +1514,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Cache-Control: {description: Always `no-store`., schema: {type: string}}
             X-Accel-Buffering: {description: Always `no`., schema: {type: string}}
@@ -1411,6 +1577,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
             X-Accel-Buffering: {description: Always `no`., schema: {type: string}}
@@ -1444,6 +1612,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
           content:
             application/json:
@@ -1452,7 +1622,9 @@ paths:
                 required: [revision, oldest_revision, events]
                 properties:
                   revision: {$ref: '#/components/schemas/Revision'}
-                  oldest_revision: {$ref: '#/components/schemas/Revision'}
+                  oldest_revision:
+                    description: No change that the caller may read is missing above this revision.
+                    allOf: [{$ref: '#/components/schemas/Revision'}]
                   events:
                     type: array
                     items: {$ref: '#/components/schemas/LatestChange'}
@@ -1477,6 +1649,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -1546,6 +1720,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MemberPlan'}
@@ -1555,6 +1731,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Location: {required: true, schema: {type: string}}
           content:
             application/json:
@@ -1605,6 +1783,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: 
@@ -1617,6 +1797,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
@@ -1647,6 +1829,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Member'}
@@ -1662,7 +1846,7 @@ paths:
       operationId: updateMember
       x-needs: '`write` on members.'
       summary: Change a member's recorded peer address.
-      description: The change takes effect immediately and creates no new epoch. At format level 1 it fails with 409 `needs-level`.
+      description: The change takes effect immediately and creates no new epoch.
       parameters:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
@@ -1688,6 +1872,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -1700,6 +1886,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
@@ -1733,6 +1921,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: 
@@ -1745,6 +1935,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
@@ -1779,6 +1971,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -1829,6 +2023,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema:
@@ -1871,6 +2067,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: 
@@ -1883,6 +2081,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
@@ -1919,6 +2119,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: 
@@ -1931,6 +2133,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
@@ -1961,6 +2165,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Access'}
@@ -1986,6 +2192,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessEnabled'}
@@ -2035,6 +2243,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Verdict'}
@@ -2066,6 +2276,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Link: {$ref: '#/components/headers/Link'}
           content:
             application/json:
@@ -2095,6 +2307,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             ETag: {$ref: '#/components/headers/ETag'}
           content:
             application/json:
@@ -2110,9 +2324,17 @@ paths:
       tags: [access]
       operationId: setPolicy
       x-needs: Administrator rights.
-      summary: Create or replace a policy.
+      summary: Create or update a policy.
+      description: >-
+        An omitted field keeps its value, unless the body has `revision`, as a complete document from a GET does.
+        A body without fields changes nothing and gets 400. A request that
+        grants nothing or has `now` gets 404 for an unknown name, unless it has `If-None-Match: *`. A request that
+        omits a field gets 412 if another change overtakes it.
       parameters:
         - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/AskFirstOfAccess'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -2124,11 +2346,13 @@ paths:
             example: {rules: [{config: app/, allow: [read, write]}, {members: read}]}
       responses:
         '200':
-          description: Replaced.
+          description: Updated.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2138,12 +2362,15 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
@@ -2151,6 +2378,7 @@ paths:
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     delete:
       tags: [access]
@@ -2159,6 +2387,8 @@ paths:
       summary: Delete a policy that no identity uses.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
       responses:
@@ -2168,6 +2398,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2200,6 +2432,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Link: {$ref: '#/components/headers/Link'}
           content:
             application/json:
@@ -2229,6 +2463,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             ETag: {$ref: '#/components/headers/ETag'}
           content:
             application/json:
@@ -2244,9 +2480,17 @@ paths:
       tags: [access]
       operationId: setIdentity
       x-needs: Administrator rights.
-      summary: Create or replace an identity.
+      summary: Create or update an identity.
+      description: >-
+        An omitted field keeps its value, unless the body has `revision`, as a complete document from a GET does.
+        A body without fields changes nothing and gets 400. A request that
+        grants nothing or has `now` gets 404 for an unknown name, unless it has `If-None-Match: *`. A request that
+        omits a field gets 412 if another change overtakes it.
       parameters:
         - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/AskFirstOfAccess'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -2258,11 +2502,13 @@ paths:
             example: {policies: [deployers], certificates: ['cn:web'], limits: {sessions: 100}}
       responses:
         '200':
-          description: Replaced.
+          description: Updated.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2272,6 +2518,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2294,6 +2542,9 @@ paths:
       summary: Delete an identity and its access tokens.
       parameters:
         - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/AskFirstOfAccess'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -2304,6 +2555,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2328,7 +2581,7 @@ paths:
         - name: identity
           in: query
           description: List only the access tokens of this identity.
-          schema: {type: string}
+          schema: {$ref: '#/components/schemas/AccessName'}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
@@ -2340,6 +2593,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Link: {$ref: '#/components/headers/Link'}
           content:
             application/json:
@@ -2347,6 +2602,7 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -2370,6 +2626,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content:
             application/json:
@@ -2380,6 +2638,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content:
             application/json:
@@ -2410,6 +2670,9 @@ paths:
       summary: Revoke an access token or a join token.
       parameters:
         - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/AskFirstOfAccess'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
@@ -2418,6 +2681,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2452,6 +2717,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content:
             application/json:
@@ -2462,6 +2729,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content:
             application/json:
@@ -2502,6 +2771,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content:
             application/json:
@@ -2512,6 +2783,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content:
             application/json:
@@ -2533,8 +2806,10 @@ paths:
       x-needs: 'Nothing.'
       summary: Exchange a JWT for a short-lived access token.
       description: >-
-        The Authorization header is ignored. The request is safe to repeat: the same JWT gets the same access token
-        while more than half of that token's lifetime is left. A JWT that is not accepted gets 401 `invalid-jwt`.
+        The request is safe to repeat: the same JWT gets the same access token while more than half of that
+        token's lifetime is left. A JWT that is not accepted gets 401 `invalid-jwt`. A sign-in is a renewal if its
+        JWT already has a valid access token, or if Authorization has one of the same identity and issuer; any other
+        Authorization is ignored. From format level 9, renewals may reach four times the limits on tokens.
       requestBody:
         required: true
         content:
@@ -2548,6 +2823,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content:
             application/json:
@@ -2579,6 +2856,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Link: {$ref: '#/components/headers/Link'}
           content:
             application/json:
@@ -2608,6 +2887,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             ETag: {$ref: '#/components/headers/ETag'}
           content:
             application/json:
@@ -2626,9 +2907,14 @@ paths:
       summary: Create or replace an issuer.
       description: >-
         Replacing the keys or adding rules keeps the issued access tokens. Removing or changing a rule, `issuer`
-        or `audience` revokes them.
+        or `audience` revokes them. Settings that can never match get 400, as do a rule for an identity that does
+        not exist, a rule that admits every user of a public platform, and a `keys_url` that does not work.
+        If `token_ttl` or `rules` is omitted, it keeps its value, unless the body has `revision`, as a complete document from a GET does.
       parameters:
         - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/AskFirstOfAccess'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -2649,6 +2935,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2658,6 +2946,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2671,6 +2961,7 @@ paths:
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     delete:
       tags: [access]
@@ -2679,6 +2970,9 @@ paths:
       summary: Delete an issuer and revoke the access tokens that were issued for its JWTs.
       parameters:
         - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/AskFirstOfAccess'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -2689,6 +2983,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
@@ -2716,6 +3012,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Status'}
@@ -2739,6 +3037,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Health'}
@@ -2764,7 +3064,8 @@ paths:
         The file starts with the line `gavel-backup 1`, followed by frames. A frame has the length and the
         CRC-32C of its payload (32 bits each, little-endian), then the payload, whose first byte is its type.
         The last frame (`E`) contains the number of other frames and their digest. A file without it is
-        incomplete.
+        incomplete. The response uses chunked transfer coding, so HTTP clients report a cut download as an
+        error. An HTTP/1.0 request gets 400, unless it comes from `gavel backup`, which verifies the digest.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
@@ -2775,8 +3076,11 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
             X-Accel-Buffering: {description: Always `no`., schema: {type: string}}
+            Transfer-Encoding: {description: Always `chunked`., schema: {type: string}}
           content:
             application/vnd.gavel.backup: {schema: {type: string, contentMediaType: application/vnd.gavel.backup}}
         '400': {$ref: '#/components/responses/Problem'}
@@ -2785,6 +3089,30 @@ paths:
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/backup/confirm:
+    post:
+      tags: [operations]
+      operationId: confirmBackup
+      x-needs: '`backup`.'
+      summary: Report that a backup is safely stored.
+      description: >-
+        Sets `gavel_last_backup_timestamp_seconds` on this member. A download alone does not.
+      responses:
+        '204':
+          description: The time was recorded.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
   /livez:
@@ -2802,6 +3130,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content: {text/plain: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Problem'}
@@ -2826,6 +3156,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content: {text/plain: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Problem'}
@@ -2848,6 +3180,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
           content: {text/plain: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -2870,6 +3204,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content: {application/yaml: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Problem'}
@@ -2889,6 +3225,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content: {application/json: {schema: {type: object, additionalProperties: true}}}
         '400': {$ref: '#/components/responses/Problem'}
@@ -2908,6 +3246,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
             Content-Security-Policy: {schema: {type: string}}
             X-Content-Type-Options: {schema: {type: string}}
@@ -2936,6 +3276,8 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
             Content-Security-Policy: {schema: {type: string}}
             X-Content-Type-Options: {schema: {type: string}}
@@ -2973,9 +3315,31 @@ components:
       name: now
       in: query
       description: >-
-        Also close the sessions that lose a permission through this change. For an access token, close all
-        sessions of its identity.
+        A change always revokes the sessions of a deleted identity, and those that lose a permission they use.
+        With `now`, it also revokes such sessions of `anonymous`, and all sessions of an identity that loses an
+        access token or a certificate.
       schema: {type: boolean}
+    AskFirstOfAccess:
+      name: ask_first
+      in: query
+      description: >-
+        In a change of access control: a revoked session that holds a lock is asked to stop, and any other is
+        closed. `false` implies `now`, and closes all of them at once, while their work may still run.
+      allowEmptyValue: true
+      schema: {type: boolean, default: true}
+    AskFirst:
+      name: ask_first
+      in: query
+      description: >-
+        With `force`: the holder is asked to stop, and keeps its locks until it releases them or expires. With
+        `false`, they pass on at once, while its work may still run. The default is `true` with `force`.
+      allowEmptyValue: true
+      schema: {type: boolean}
+    ForcedBy:
+      name: author
+      in: query
+      description: With `force`, who makes the request. It is not verified. The default is the header Gavel-Author.
+      schema: {type: string, maxLength: 256}
     SessionIdInPath:
       name: id
       in: path
@@ -3030,7 +3394,7 @@ components:
     KeyPrefix:
       name: prefix
       in: query
-      description: List only keys with this prefix.
+      description: List only keys with this prefix. One that no name can have, such as `/app/`, gets 400.
       schema: {type: string, maxLength: 2048, default: ''}
     Verbose:
       name: verbose
@@ -3069,9 +3433,9 @@ components:
 
         A **plain key** is any text without the exact form below. It is kept for at least ten minutes, in a table that all clients share.
 
-        A **sequenced key** has the form `gavel-seq.CLIENT.SEQUENCE.REVISION`. From format level 8 on, the cluster keeps
+        A **sequenced key** has the form `gavel-seq.CLIENT.SEQUENCE.REVISION`. The cluster keeps
         one record for each client instead of one for each write, and never rejects such a key for lack of space.
-        An older cluster treats it as a plain key. Send the same key with every attempt of one write.
+        Send the same key with every attempt of one write.
 
         - `CLIENT` is a random id of 16 to 64 letters, digits, `-` or `_`. One id has one write open at a time.
           Use several ids for concurrent writes.
@@ -3098,8 +3462,7 @@ components:
       name: values
       in: query
       description: >-
-        Encode every value in base64, whatever its content type, so that its exact bytes are preserved. A
-        watch accepts this only with `wait`.
+        Encode every value in base64, whatever its content type, so that its exact bytes are preserved.
       schema: {type: string, enum: [base64]}
     Author:
       name: Gavel-Author
@@ -3115,7 +3478,7 @@ components:
       name: Gavel-Author
       in: header
       description: >-
-        The author of the membership change. It is ignored below format level 4, or if the author or the
+        The author of the membership change. It is ignored if the author or the
         reason would be invalid for a key.
       schema: {type: string}
 
@@ -3133,6 +3496,20 @@ components:
         that fencing token when the write is executed; otherwise 409 `stale-token`. Holders of a shared lock
         can have the same fencing token, so append `;session=S` to require a specific holder.
       schema: {type: string, pattern: '^([-A-Za-z0-9._~/!$&''()*+=:@]|%[0-9A-Fa-f]{2})+;[ \t]*(token=(0|[1-9][0-9]{0,15})([ \t]*;[ \t]*session=s[1-9][0-9]{0,15})?|session=s[1-9][0-9]{0,15}[ \t]*;[ \t]*token=(0|[1-9][0-9]{0,15}))[ \t]*$', examples: ['deploy/web;token=17', 'deploy/web;token=17;session=s12']}
+    KeepType:
+      name: Keep-Type
+      in: header
+      description: >-
+        With `true`, the given content type applies only to a new key, and an existing key keeps its own. A
+        transaction may list one value for each put, first those of `then`. It is ignored below format level 9.
+      schema: {type: string, pattern: '^(true|false)(, *(true|false))*$'}
+    IfLocksHeld:
+      name: If-Locks-Held
+      in: header
+      description: >-
+        Requires Gavel-Lock. The holder must still hold at least this many locks under that fencing token;
+        otherwise 409 `stale-token`. It is ignored below format level 9.
+      schema: {type: integer, minimum: 1}
     IfMatch:
       name: If-Match
       in: header
@@ -3217,6 +3594,14 @@ components:
       description: The request id that the client sent, or a generated one. It also appears in the log.
       required: true
       schema: {type: string}
+    Cluster:
+      description: The cluster's fingerprint, once the member knows it. A restore keeps it, and a new bootstrap changes it.
+      schema: {type: string, pattern: '^[0-9a-f]{8}$'}
+    Endpoints:
+      description: >-
+        A tag, followed by the advertised client URLs of all members, separated by spaces. It is sent if
+        Known-Endpoints has another tag, unless the caller has no permissions.
+      schema: {type: string, pattern: '^[0-9a-f]+( [^ ]+)+$'}
     ETag:
       description: The revision of the last modification, in quotes.
       required: true
@@ -3244,6 +3629,8 @@ components:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
+        Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+        Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
         Cache-Control: {$ref: '#/components/headers/CacheControl'}
         Retry-After: {description: Seconds to wait before a retry. Sent with 429 and 503., schema: {type: integer}}
         Allow: {description: The allowed methods. Sent with 405., schema: {type: string}}
@@ -3256,7 +3643,8 @@ components:
     LockNotGot:
       description: >-
         The acquire failed. With `lock-held`, which has `holders` and `position`, the wait timed out and the
-        session has left the queue. With `deadlock`, `mode-mismatch`, `limit-mismatch`, `already-waiting` or
+        session has left the queue; `holders` is empty while locks are paused after a restore.
+        With `deadlock`, `mode-mismatch`, `limit-mismatch`, `already-waiting` or
         `already-held`, waiting would not help. With `stale-token`, which has the current `token`, the request
         was a retry under an Idempotency-Key and the original grant is no longer held. With `needs-level`, the
         cluster's format level is too old for `leave_after`, `session_name` or `lock_delay`.
@@ -3264,6 +3652,8 @@ components:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
+        Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+        Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
         Cache-Control: {$ref: '#/components/headers/CacheControl'}
         Gavel-Partial: {$ref: '#/components/headers/Partial'}
       content:
@@ -3275,11 +3665,13 @@ components:
         or `origin-not-allowed` (writes only), 404 `not-found`, 405 `method-not-allowed`, 408
         `request-timeout`, 413 `body-too-large`, 414 `target-too-long`, 417 `expectation-failed`, 421
         `host-not-allowed`, 431 `header-too-large`, 501 `unknown-method`, 503 `overloaded` or `shutting-down`,
-        505 `http-version`.
+        505 `http-version`. With If-Cluster: 400 `bad-header`, 421 `wrong-cluster`, 503 `no-leader`.
       headers:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
+        Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+        Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
         Cache-Control: {$ref: '#/components/headers/CacheControl'}
         Retry-After: {description: Seconds to wait before a retry. Sent with 429 and 503., schema: {type: integer}}
         Allow: {description: The allowed methods. Sent with 405., schema: {type: string}}
@@ -3323,8 +3715,7 @@ components:
       type: string
       description: >-
         A key name has 1 to 2048 bytes of UTF-8 without control characters, in segments separated by '/'. No
-        segment may be empty, '.' or '..', except in keys created through Consul's API. Below format level 8, a
-        write of a name of more than 400 bytes gets 400.
+        segment may be empty, '.' or '..', except in keys created through Consul's API.
       minLength: 1
       maxLength: 2048
     Metadata:
@@ -3374,16 +3765,24 @@ components:
         revision:
           description: The revision of the read. A list reports it once, at the top level.
           allOf: [{$ref: '#/components/schemas/Revision'}]
+    Asked:
+      type: object
+      required: [asked, revision]
+      properties:
+        asked: {type: boolean, const: true}
+        revision: {$ref: '#/components/schemas/Revision'}
     AskedToLetGo:
       description: >-
-        An administrator used `ask_first` to ask the session to release its locks. The session gets 404 for
-        keep-alives and acquires, and keeps its locks until it releases them or expires.
+        The session was asked to stop by a lock break, a forced close or a change of access control. It gets 404
+        for keep-alives and acquires, and keeps its locks until it releases them or expires. From format level 9,
+        either is recorded as a forced release.
       type: object
       required: [revision, author, reason]
       properties:
         revision: {$ref: '#/components/schemas/Revision'}
-        author: {description: 'The author that the administrator gave, or empty.', type: string}
+        author: {description: 'The author that the request gave, or empty.', type: string}
         reason: {type: string}
+        identity: {description: 'The identity that asked, unless it was anonymous. Requires format level 9.', type: string}
     AcquireLock:
       type: object
       additionalProperties: false
@@ -3393,14 +3792,12 @@ components:
           allOf: [{$ref: '#/components/schemas/SessionId'}]
         session_name:
           description: >-
-            The name of the session that `ttl` creates. Cannot be combined with `session`. Requires format
-            level 8; otherwise 409 `needs-level`.
+            The name of the session that `ttl` creates. Cannot be combined with `session`.
           type: string
           maxLength: 256
         lock_delay:
           description: >-
             The lock-delay (0s to 60s) of the session that `ttl` creates. Cannot be combined with `session`.
-            Requires format level 8; otherwise 409 `needs-level`.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         mode: {$ref: '#/components/schemas/LockMode'}
         limit: {$ref: '#/components/schemas/LockLimit'}
@@ -3428,14 +3825,12 @@ components:
           allOf: [{$ref: '#/components/schemas/Duration'}]
         session_name:
           description: >-
-            The name of the session that `ttl` creates. Cannot be combined with `session`. Requires format
-            level 8; otherwise 409 `needs-level`.
+            The name of the session that `ttl` creates. Cannot be combined with `session`.
           type: string
           maxLength: 256
         lock_delay:
           description: >-
             The lock-delay (0s to 60s) of the session that `ttl` creates. Cannot be combined with `session`.
-            Requires format level 8; otherwise 409 `needs-level`.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         locks:
           type: array
@@ -3456,12 +3851,12 @@ components:
           allOf: [{$ref: '#/components/schemas/Duration'}]
         leave_after:
           description: >-
-            Leave the queues when no request for this wait has been open for this long (1s to 10m). Requires
-            format level 5; otherwise 409 `needs-level`.
+            Leave the queues when no request for this wait has been open for this long (1s to 10m). The
+            default is as for a single lock.
           allOf: [{$ref: '#/components/schemas/Duration'}]
       not: {$ref: '#/components/schemas/SessionWithTtl'}
     SessionWithTtl:
-      description: An invalid combination, because an exclusive lock has no limit.
+      description: An invalid combination, because `ttl` creates a new session.
       type: object
       required: [session, ttl]
       properties:
@@ -3474,7 +3869,7 @@ components:
     LockLimit:
       description: >-
         The maximum number of holders, which makes the lock a semaphore. It applies for as long as the lock
-        has shared holders or waiters. At most 4096 below format level 8.
+        has shared holders or waiters.
       type: integer
       minimum: 1
       maximum: 12288
@@ -3507,7 +3902,7 @@ components:
     LockDelay:
       description: >-
         The lock cannot be acquired because a holder's session expired. A change of leader can extend the
-        delay beyond `until`. A forced release cancels it.
+        delay beyond `until`. A forced release with `ask_first=false` cancels it.
       type: object
       required: [remaining, since, until]
       properties:
@@ -3557,13 +3952,16 @@ components:
                 description: The waiter leaves the queue when it has had no open request for this long.
                 allOf: [{$ref: '#/components/schemas/Duration'}]
               metadata: {$ref: '#/components/schemas/Metadata'}
+        paused_for:
+          description: The cluster was restored or recovered, and grants no locks for this much longer.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
         delay: {$ref: '#/components/schemas/LockDelay'}
         last_release:
           type: object
           required: [session, token, at, reason]
           properties:
             session: {$ref: '#/components/schemas/SessionId'}
-            session_name: {description: 'The session''s name, if it had one. Requires format level 4.', type: string}
+            session_name: {description: 'The session''s name, if it had one.', type: string}
             token: {$ref: '#/components/schemas/Token'}
             at: {type: string, format: date-time}
             reason: {type: string, enum: [released, expired, ended, forced]}
@@ -3654,7 +4052,7 @@ components:
     IfAsAt:
       description: >-
         Roll back only if the keys are unchanged since this revision, such as that of a dry run; otherwise
-        412. Ephemeral keys are ignored. Requires format level 4.
+        412. Ephemeral keys are ignored.
       allOf: [{$ref: '#/components/schemas/Revision'}]
 
     RollBack:
@@ -3672,10 +4070,25 @@ components:
           additionalProperties: false
           required: [prefix, to_revision]
           properties:
-            prefix: {type: string, maxLength: 2048}
+            prefix: {type: string, minLength: 1, maxLength: 2048}
+            except: {$ref: '#/components/schemas/RollBackExceptions'}
             to_revision: {$ref: '#/components/schemas/Revision'}
             if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
+        - type: object
+          additionalProperties: false
+          required: [all, to_revision]
+          properties:
+            all: {description: Roll back every key of the cluster., type: boolean, const: true}
+            except: {$ref: '#/components/schemas/RollBackExceptions'}
+            to_revision: {$ref: '#/components/schemas/Revision'}
+            if_as_at: {$ref: '#/components/schemas/IfAsAt'}
+            reason: {$ref: '#/components/schemas/ChangeReason'}
+    RollBackExceptions:
+      description: Keys, or trees such as `app/cache/`, that the rollback leaves alone. Each must match a key. This needs format level 9.
+      type: array
+      maxItems: 100
+      items: {type: string, minLength: 1, maxLength: 2048}
     ChangeReason: {description: 'The reason for the change, in UTF-8 without control characters.', type: string, maxLength: 256}
     RolledBack:
       type: object
@@ -3742,7 +4155,7 @@ components:
         value:
           description: >-
             Encoded as in a put. JSON is compared ignoring whitespace between tokens; other values are
-            compared byte for byte.
+            compared byte for byte. A string counts as JSON only under a schema or with a JSON `content_type`.
         encoding: {type: string, const: base64}
         content_type: {type: string, maxLength: 256}
     LockCondition:
@@ -3779,7 +4192,8 @@ components:
             encoding: {type: string, const: base64}
             content_type:
               description: >-
-                The default depends on the value, and is `application/json`, `text/plain; charset=utf-8` or
+                An existing key keeps its type by default. For a new key, it depends on the value, and is
+                `application/json`, `text/plain; charset=utf-8` or
                 `application/octet-stream`.
               type: string
               maxLength: 256
@@ -3795,7 +4209,7 @@ components:
           required: [key]
           properties:
             key: {$ref: '#/components/schemas/KeyName'}
-            recursive: {description: Also delete all keys under this key., type: boolean, default: false}
+            recursive: {description: 'Delete all keys under a tree such as `app/`, which needs format level 9. Without the slash, delete the key `app`, too.', type: boolean, default: false}
     GetOperation:
       type: object
       additionalProperties: false
@@ -3897,19 +4311,19 @@ components:
         conflicts: {$ref: '#/components/schemas/Conflicts'}
     QuotaBounds:
       type: object
-      description: At least one field is required. Omitted fields set no limit.
+      description: At least one field is required. An omitted field keeps its limit, and null lifts it.
       minProperties: 1
       properties:
-        bytes: {description: The total size of keys and values., type: integer, minimum: 0, maximum: 4294967296}
-        keys: {type: integer, minimum: 0, maximum: 4000000}
-        sessions: {description: Allowed only in the cluster-wide quota., type: integer, minimum: 0, maximum: 200000}
+        bytes: {description: The total size of keys and values., type: [integer, 'null'], minimum: 0, maximum: 4294967296}
+        keys: {type: [integer, 'null'], minimum: 0, maximum: 4000000}
+        sessions: {description: Allowed only in the cluster-wide quota., type: [integer, 'null'], minimum: 0, maximum: 200000}
     QuotaBoundsOfPrefix:
       type: object
-      description: At least one field is required. Omitted fields set no limit.
+      description: At least one field is required. An omitted field keeps its limit, and null lifts it.
       minProperties: 1
       properties:
-        bytes: {description: The total size of keys and values., type: integer, minimum: 0, maximum: 4294967296}
-        keys: {type: integer, minimum: 0, maximum: 4000000}
+        bytes: {description: The total size of keys and values., type: [integer, 'null'], minimum: 0, maximum: 4294967296}
+        keys: {type: [integer, 'null'], minimum: 0, maximum: 4000000}
     QuotaUse:
       type: object
       required: [used, limit]
@@ -3988,7 +4402,7 @@ components:
         event: {type: string, const: delete}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
-        author: {description: 'The author, if the client gave one. Requires format level 4.', type: string}
+        author: {description: 'The author, if the client gave one.', type: string}
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {description: The key was deleted while the snapshot was being sent., allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
@@ -4026,7 +4440,7 @@ components:
         event: {type: string, const: member}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
-        author: {description: 'The author, if the client gave one. Requires format level 4.', type: string}
+        author: {description: 'The author, if the client gave one.', type: string}
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
@@ -4435,7 +4849,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Alarm'}
         alarms:
-          description: The same alarms in the wording of 0.1.0 and 0.2.0, kept for older programs. Use `active_alarms` instead.
+          description: The messages of the same alarms. Programs should use `active_alarms`.
           type: array
           items: {type: string}
     Alarm:
@@ -4443,7 +4857,7 @@ components:
       type: object
       required: [code, severity, values, message]
       properties:
-        code: {description: The stable code of the alarm. More codes may be added., type: string}
+        code: {description: The stable code of the alarm. More codes may be added., type: string, examples: [locks-paused]}
         severity: {type: string, enum: [info, warning, critical]}
         member_id: {description: The member that the alarm is about. Omitted if it is about the whole cluster., type: integer}
         values:
@@ -4476,7 +4890,7 @@ components:
     ByIdentity: {description: The authenticated identity that made the change. Omitted for anonymous clients and for the cluster itself., type: string}
     Verb: {type: string, enum: [read, write, acquire, break, quota, schema, history, backup]}
     Rule:
-      description: '`app/` covers all names under it, `app` covers only that name, and the empty name covers everything. From format level 8 on, `${identity}` stands for the name of the caller''s identity.'
+      description: '`app/` covers all names under it, `app` covers only that name, and `*` covers everything. `${identity}` stands for the name of the caller''s identity.'
       oneOf:
         - $ref: '#/components/schemas/RuleOfConfig'
         - $ref: '#/components/schemas/RuleOfLocks'
@@ -4486,14 +4900,14 @@ components:
       additionalProperties: false
       required: [config, allow]
       properties:
-        config: {description: 'A key or prefix. The verbs are read, write, history, quota and schema, and backup for the empty name.', type: string, maxLength: 2048}
+        config: {description: 'A key or prefix. The verbs are read, write, history, quota and schema, and backup for `*`.', type: string, minLength: 1, maxLength: 2048}
         allow: {type: array, minItems: 1, maxItems: 16, items: {$ref: '#/components/schemas/Verb'}}
     RuleOfLocks:
       type: object
       additionalProperties: false
       required: [locks, allow]
       properties:
-        locks: {description: 'A lock name or prefix. The verbs are read, acquire and break.', type: string, maxLength: 400}
+        locks: {description: 'A lock name or prefix. The verbs are read, acquire and break.', type: string, minLength: 1, maxLength: 400}
         allow: {type: array, minItems: 1, maxItems: 16, items: {$ref: '#/components/schemas/Verb'}}
     RuleOfMembers:
       type: object
@@ -4506,9 +4920,9 @@ components:
       additionalProperties: false
       properties:
         name: {description: Must match the name in the path., type: string}
-        operator: {description: 'Grants administrator rights, which allow everything.', type: boolean}
+        operator: {description: 'Grants administrator rights, which allow everything. It is required with `rules` if the policy has these rights.', type: boolean}
         rules: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/Rule'}}
-        limits: {description: 'The default limits of the policy''s identities, from format level 8 on.', allOf: [{$ref: '#/components/schemas/IdentityLimits'}]}
+        limits: {description: 'The default limits of the policy''s identities.', allOf: [{$ref: '#/components/schemas/IdentityLimits'}]}
         revision: {description: Ignored. Use If-Match for a conditional update.}
     Policy:
       type: object
@@ -4527,7 +4941,7 @@ components:
         policies: {type: array, items: {$ref: '#/components/schemas/Policy'}}
         next_cursor: {$ref: '#/components/schemas/Cursor'}
     IdentityLimits:
-      description: 'An omitted field sets no limit. `locks`, `lock_bytes`, `lock_delays`, `clients`, `tokens` and `registrations` need format level 8.'
+      description: 'An omitted field sets no limit.'
       type: object
       additionalProperties: false
       properties:
@@ -4652,7 +5066,7 @@ components:
         expires_in: {$ref: '#/components/schemas/Duration'}
         revision: {$ref: '#/components/schemas/Revision'}
     KeySet:
-      description: A JWK Set (RFC 7517) of public keys. Keys for encryption are dropped, and private or symmetric keys are rejected.
+      description: A JWK Set (RFC 7517) of public keys. Unusable keys are ignored, and private or symmetric keys are rejected.
       type: object
       required: [keys]
       properties:
@@ -4671,13 +5085,21 @@ components:
     IssuerToSet:
       type: object
       additionalProperties: false
-      required: [issuer, audience, keys]
+      required: [issuer, audience, rules]
       properties:
         name: {description: Must match the name in the path., type: string}
         issuer: {description: The value of the `iss` claim., type: string, minLength: 1, maxLength: 512}
         audience: {description: A value that the `aud` claim must contain., type: string, minLength: 1, maxLength: 512}
         keys: {$ref: '#/components/schemas/KeySet'}
-        rules: {description: The first rule that matches decides., type: array, maxItems: 64, items: {$ref: '#/components/schemas/ClaimRule'}}
+        keys_url:
+          description: >-
+            The HTTPS URL of a JWK Set or of an OpenID discovery document, from which the members keep the keys
+            current. Without it, `keys` is required. With it, the content of `keys` is ignored, and the request
+            fetches the keys if `keys` is absent, or if `issuer`, `keys_url` or `keys_ca` changes. Needs format level 9.
+          type: string
+          maxLength: 512
+        keys_ca: {description: 'The PEM certificates to trust for `keys_url`, instead of the system''s CAs.', type: string, maxLength: 16384}
+        rules: {description: The first rule that matches decides., type: array, minItems: 1, maxItems: 64, items: {$ref: '#/components/schemas/ClaimRule'}}
         token_ttl:
           description: The lifetime of the issued access tokens, from 1s to 24h. The default is 15m.
           allOf: [{$ref: '#/components/schemas/Duration'}]
@@ -4690,6 +5112,8 @@ components:
         issuer: {type: string}
         audience: {type: string}
         keys: {$ref: '#/components/schemas/KeySet'}
+        keys_url: {type: string}
+        keys_ca: {type: string}
         rules: {type: array, items: {$ref: '#/components/schemas/ClaimRule'}}
         token_ttl: {$ref: '#/components/schemas/Duration'}
         revision: {$ref: '#/components/schemas/Revision'}
@@ -4732,8 +5156,10 @@ components:
       required: [name, revision, sessions_ended]
       properties:
         name: {description: 'The name of the policy, identity or issuer, or the id of the token.', type: string}
+        ignored_keys: {description: 'The keys of an issuer that are unusable, each with the reason.', type: array, items: {type: string}}
         revision: {$ref: '#/components/schemas/Revision'}
-        sessions_ended: {description: 'The number of sessions that `now` closed, and of those without a TTL whose identity lost its last credential.', type: integer}
+        also_revoked: {description: 'Revoking a token revokes its whole rotation chain. This is the id of the newest other token of it.', type: string}
+        sessions_ended: {description: 'The number of sessions that were closed or asked to stop, including those without a TTL whose identity lost its last credential.', type: integer}
     Verdict:
       type: object
       required: [identity, allowed, revision]
@@ -4767,6 +5193,7 @@ components:
         holders: {description: The oldest holder., type: array, items: {$ref: '#/components/schemas/Holder'}}
         holder_count: {type: integer}
         position: {type: integer}
+        asked_to_let_go: {description: 'With `session-not-found` from a keep-alive, if the session was asked to stop.', allOf: [{$ref: '#/components/schemas/AskedToLetGo'}]}
         lock: {description: 'The lock that caused the error, if the request named several.', allOf: [{$ref: '#/components/schemas/Name'}]}
         lock_limit: {description: 'With `limit-mismatch`: the current limit, or 0 for none.', type: integer}
         cycle:
@@ -4782,7 +5209,8 @@ components:
         token: {$ref: '#/components/schemas/Token'}
         revision: {$ref: '#/components/schemas/Revision'}
         oldest_revision: {$ref: '#/components/schemas/Revision'}
-        key: {description: 'With `compacted`, the key whose history is missing. With `schema-violation`, the key being written.', type: string}
+        key: {description: 'With `compacted`, the key whose history is missing. With `key-is-ephemeral` or `schema-violation`, the key being written.', type: string}
+        blocking_keys: {description: 'With a refused rollback: up to 100 keys to list in `except`.', type: array, items: {type: string}}
         limit: {type: string}
         retained_ms: {description: 'With `idempotency-key-expired`: the write was not executed in this many milliseconds before the rejection.', type: integer}
         most: {description: 'With `too-much-at-once`: the maximum allowed.', type: integer}

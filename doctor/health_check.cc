@@ -406,7 +406,11 @@ void HealthCheck::check_alarms() {
     }
     for (const auto& [alarm, members] : who) {
         const auto& [message, code] = alarm;
-        add({Level::problem, "alarm", members, message, advice_on_alarm(code), code});
+        // The cluster works with a full prefix, which concerns its owner, and with an open
+        // listener.
+        const bool works = code == AlarmCode::quota_usage || code == AlarmCode::listener_open;
+        const Level level = works ? Level::warning : Level::problem;
+        add({level, "alarm", members, message, advice_on_alarm(code), code});
     }
 }
 
@@ -472,7 +476,9 @@ void HealthCheck::check_levels() {
     const std::string named = "format level " + std::to_string(highest.newest_level);
     if (has_begun || highest.marked_level > highest.level) {
         add(Level::warning, "upgrade-due", "",
-            "the upgrade to " + named + " has started but is not complete",
+            "the upgrade to format level " +
+                std::to_string(std::max(highest.marked_level, highest.level + 1)) +
+                " has started but is not complete",
             "Restart every member with the new gaveld. gavel upgrade lists the members that still "
             "need it.");
     } else if (differ) {

@@ -1,19 +1,67 @@
 #pragma once
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/address.h"
 #include "base/result.h"
-#include "net/address_rotation.h"
 
+// Resolves the name of a peer, and connects to it.
 namespace gavel::net {
+
+struct Resolution {
+    // The IP addresses are in the resolver's order. They are kept while the DNS server fails or
+    // does not respond.
+    std::vector<Address> addresses{};
+    std::string error{};  // This says why the last lookup found no address.
+    bool is_pending{};    // A lookup is in progress.
+    std::chrono::steady_clock::time_point started_at{};  // The last lookup started at this time.
+};
+
+// These two use the process's DNS cache, from any thread. The system's resolver blocks and cannot
+// be interrupted, so each name is looked up on a detached thread. look_up() starts a lookup, unless
+// one is in progress or finished within the last second.
+void look_up(const Address& address);
+Resolution resolution_of(const Address& address);
+
+// Remembers which IP addresses to try last. One name may resolve to several members, and a member
+// that accepts connections may be unable to serve, so an address that failed is tried last the next
+// time. It may be used from any thread.
+class AddressRotation {
+public:
+    void demote(const Address& ip) {
+        const std::lock_guard lock(mutex_);
+        std::erase(demoted_, ip);
+        demoted_.push_back(ip);
+        if (demoted_.size() > demoted_max) demoted_.pop_front();
+    }
+
+    void restore(const Address& ip) {
+        const std::lock_guard lock(mutex_);
+        std::erase(demoted_, ip);
+    }
+
+    void reorder(std::vector<Address>& ips) const {
+        const std::lock_guard lock(mutex_);
+        for (const Address& address : demoted_) {
+            if (std::erase(ips, address) > 0) ips.push_back(address);
+        }
+    }
+
+private:
+    static constexpr std::size_t demoted_max = 64;
+    mutable std::mutex mutex_{};
+    std::deque<Address> demoted_{};
+};
 
 struct DialOptions {
     std::vector<Address> addresses{};  // All addresses belong to one peer. The likeliest is first.

@@ -1,7 +1,9 @@
 #include "net/http_client.h"
 
+#include <absl/strings/ascii.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
+#include <tuple>
 
 #include <algorithm>
 #include <array>
@@ -16,10 +18,8 @@
 #include <optional>
 #include <utility>
 
-#include "net/address_rotation.h"
 #include "net/dial.h"
-#include "net/local_socket.h"
-#include "net/resolver.h"
+#include "net/sockets.h"
 #include "tls/stream.h"
 
 namespace gavel::net {
@@ -48,6 +48,7 @@ constexpr unsigned unsent_bytes_max = 16 << 10;
 struct GrowingBody : http::string_body {
     struct reader : http::string_body::reader {
         using http::string_body::reader::reader;
+        // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): Beast calls it by name.
         void init(const boost::optional<std::uint64_t>&, error_code& error) { error = {}; }
     };
 };
@@ -55,7 +56,9 @@ struct GrowingBody : http::string_body {
 http::request<http::string_body> to_beast(const HttpServer& server, const HttpRequest& request) {
     http::request<http::string_body> message{http::string_to_verb(request.method), request.target,
                                              11};
-    message.set(http::field::host, to_string(server.address));
+    // A zone has a meaning only on this host (RFC 6874, section 4).
+    const auto& [host, port] = server.address;
+    message.set(http::field::host, to_string(Address{host.substr(0, host.find('%')), port}));
     for (const auto& [name, value] : request.headers) message.set(name, value);
     message.body() = request.body;
     message.prepare_payload();
@@ -66,10 +69,7 @@ template <class Message>
 HttpResponse head_of(const Message& message) {
     HttpResponse response{.status = static_cast<int>(message.result_int())};
     for (const auto& field : message) {
-        std::string name(field.name_string());
-        for (char& c : name) {
-            if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-        }
+        const std::string name = absl::AsciiStrToLower(std::string(field.name_string()));
         response.headers[name] = std::string(field.value());
     }
     return response;
@@ -165,8 +165,7 @@ public:
     }
 
     void rotate_address() {
-        if (!chosen_) return;
-        options_.rotation->demote(*std::exchange(chosen_, std::nullopt));
+        if (chosen_) options_.rotation->demote(*std::exchange(chosen_, std::nullopt));
         close();
     }
 
@@ -232,7 +231,7 @@ private:
             options.lookup_limit = request.time_limit;
         options.rotation = options_.rotation;
         std::optional<DialResult> dialled;
-        wait(Clock::time_point::max(), [&](auto handler) {
+        std::ignore = wait(Clock::time_point::max(), [&](auto handler) {
             dial_ = dial(io_, options, [&dialled, handler](DialResult result) {
                 dialled.emplace(std::move(result));
                 handler(error_code());

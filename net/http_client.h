@@ -115,7 +115,8 @@ public:
     Result<HttpResponse, HttpFailure> stream(const HttpServer& server, const HttpRequest& request,
                                              const std::function<bool(std::string_view)>& on_piece);
 
-    // Makes the next request go to another address of the server's name, if it has one.
+    // Makes the next request use a new connection, because a load balancer may then choose another
+    // member. If the server's name has other addresses, they are tried first.
     void rotate_address();
 
 private:

@@ -85,9 +85,6 @@ void Learner::remember(Value value) {
         recent_bytes_ -= recent_.front().command.size();
         recent_.pop_front();
     }
-    // The oldest values have long left the cache, and the next calls free them.
-    constexpr std::size_t ahead = 4;
-    if (recent_.size() > ahead) recent_[ahead].command.prefetch_head();
 }
 
 Effects Learner::on_learn(MemberId from, const Learn& learn) const {

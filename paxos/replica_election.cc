@@ -40,8 +40,7 @@ Effects Replica::canvass() {
     elector_.on_defeat(now_);  // Unless a majority says yes before this runs out.
     ++canvass_number_;
     deposed_by_ = {};
-    canvass_.reset();
-    if (membership_.may_stand(config_.self)) canvass_.emplace();
+    canvass_ = membership_.may_stand(config_.self) ? std::optional(Votes()) : std::nullopt;
     ahead_.reset();
     ahead_prefix_ = learner_.chosen_prefix();
     return ask_in_canvass();

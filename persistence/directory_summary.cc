@@ -1,5 +1,6 @@
 #include "persistence/directory_summary.h"
 
+#include <cerrno>
 #include <utility>
 
 #include "persistence/failure.h"
@@ -30,6 +31,11 @@ Result<DirectorySummary, StorageError> inspect_directory(const std::filesystem::
         if (!others) return in(folder, others.error());
         return DirectorySummary{std::move(*identity), !others->empty()};
     } catch (const DiskError& error) {
+        if (error.code == EAGAIN) {
+            return StorageError{
+                .what = folder.string() + ": is in use by a process with the same process ID",
+                .is_in_use = true};
+        }
         return in(folder, {explain("log", error)});
     }
 }

@@ -28,8 +28,7 @@ bool is_address_space_limited() {
 std::string_view advice(int code) {
     switch (code) {
         case MDB_MAP_FULL:
-            return "The map size is exhausted; restart with a larger --log-map-size or "
-                   "--state-map-size";
+            return "The map size is exhausted; restart with a larger --log-map-size";
         case ENOSPC:
         case EDQUOT:
             return "Free disk space on the volume, then restart";
@@ -38,10 +37,10 @@ std::string_view advice(int code) {
         case MDB_PANIC:  // The page that ends a commit could not be written.
             return "Check the free space on the volume and the health of the disk, then restart";
         case ENOMEM:
-            // The maps take address space for their whole size, however little they hold.
+            // The log's map takes address space for its whole size, however little it holds.
             if (is_address_space_limited()) {
-                return "The limit on address space (ulimit -v, LimitAS=) must cover --log-map-size "
-                       "and --state-map-size; raise the limit or lower those options, then restart";
+                return "The limit on address space (ulimit -v, LimitAS=) must cover "
+                       "--log-map-size; raise the limit or lower that option, then restart";
             }
             return "Free memory or raise the memory limit, then restart";
         case MDB_CORRUPTED:

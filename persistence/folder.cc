@@ -43,17 +43,6 @@ void write_lock_holder(int file) {
     if (::ftruncate(file, 0) != 0 || ::pwrite(file, pid.data(), pid.size(), 0) < 0) return;
 }
 
-// Whether a process has the log open, by LMDB's own lock. The release at 705a2b5 shows
-// itself only so once its `lock` is removed. Closing the file would end this process's own locks
-// on it, so only whoever holds the folder may ask.
-bool is_log_open(const fs::path& folder) {
-    const Descriptor file(::open((folder / "log/lock.mdb").c_str(), O_RDONLY | O_CLOEXEC));
-    if (file.get() < 0) return false;
-    struct flock held {};
-    held.l_type = F_WRLCK;
-    return ::fcntl(file.get(), F_GETLK, &held) == 0 && held.l_type != F_UNLCK;
-}
-
 StorageError in_use(const fs::path& folder, int how, const std::string& process) {
     return {.what = folder.string() + ": in use by " + (how == LOCK_EX ? "another" : "a") +
                     " gaveld" + (process.empty() ? "" : ", process " + process),
@@ -147,7 +136,6 @@ std::optional<StorageError> FolderLock::hold(const fs::path& folder, int how) {
     if (folder_.get() >= 0 && ::flock(folder_.get(), how | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         return in_use(folder, how, "");
     }
-    if (is_log_open(folder)) return in_use(folder, how, "");
     return std::nullopt;
 }
 

@@ -3,8 +3,8 @@
 #include <filesystem>
 #include <optional>
 
+#include "base/descriptor.h"
 #include "base/result.h"
-#include "persistence/descriptor.h"
 #include "persistence/storage_error.h"
 
 // The data directory as a place in the file system.

@@ -12,7 +12,7 @@
 namespace gavel::persistence {
 namespace {
 
-// Each start chooses its own maps. These only have to fit beside what the process holds.
+// Each start chooses its own map. This one only has to fit beside what the process holds.
 std::uint64_t within_address_space(std::uint64_t map_bytes) {
     rlimit limit{};
     if (::getrlimit(RLIMIT_AS, &limit) != 0) return map_bytes;
@@ -38,9 +38,7 @@ std::optional<StorageError> make_member(const NewMember& member,
     {
         const auto lock = FolderLock::take(folder);
         if (!lock) return lock.error();
-        auto state = StateStore::open({.folder = folder,
-                                       .owner = member.identity,
-                                       .map_bytes = within_address_space(member.state_map_bytes)});
+        auto state = StateStore::open({.folder = folder, .owner = member.identity});
         if (!state) return state.error();
         state->replace(rows, globals);
         if (auto error = sync_folder(folder)) return error;

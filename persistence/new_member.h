@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <span>
@@ -19,7 +18,6 @@ namespace gavel::persistence {
 struct NewMember {
     std::filesystem::path folder{};
     Identity identity{};
-    std::uint64_t state_map_bytes = 16ULL << 30;
 };
 std::optional<StorageError> make_member(const NewMember& member,
                                         std::span<const statemachine::Row> rows,

@@ -7,12 +7,12 @@
 #include "base/hash.h"
 #include "paxos/recovery.h"
 #include "persistence/failure.h"
-#include "persistence/lmdb/file_pages.h"
 #include "persistence/folder.h"
-#include "persistence/log/log_tables.h"
+#include "persistence/lmdb/integrity.h"
 #include "persistence/lmdb/owner.h"
-#include "persistence/state/state_store.h"
+#include "persistence/log/log_tables.h"
 #include "persistence/log/unsettled.h"
+#include "persistence/state/state_store.h"
 
 namespace gavel::persistence {
 namespace {
@@ -150,10 +150,6 @@ Survivor& Survivor::operator=(Survivor&&) noexcept = default;
 
 const Identity& Survivor::identity() const { return impl_->identity; }
 bool Survivor::has_gone_back() const { return impl_->has_gone_back; }
-
-std::uint64_t Survivor::state_map_bytes() const {
-    return impl_->state ? impl_->state->map_bytes() : 0;
-}
 
 Result<Survivor::State, StorageError> Survivor::load_state(
     const std::function<void(statemachine::Row)>& row) const {

@@ -28,7 +28,6 @@ public:
 
     // Whose it is, as the log says, or else the state.
     const Identity& identity() const;
-    std::uint64_t state_map_bytes() const;  // 0: there is no state.
     // A newer file of the state is damaged or missing. A log that can be read stands in for it.
     bool has_gone_back() const;
 

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 
-#include "persistence/descriptor.h"
+#include "base/descriptor.h"
 
 namespace gavel::persistence {
 
@@ -36,25 +36,6 @@ std::uint64_t device_of(int file);
 bool is_unlinked(int file);
 Space::FileUsage measure_space(int file, std::uint64_t file_bytes);
 
-// Measures a growing file and its volume, and reserves space after the file's end.
-class VolumeFile {
-public:
-    explicit VolumeFile(const std::filesystem::path& path);
-
-    Space::FileUsage space() const;
-    std::uint64_t size() const;
-    std::uint64_t device() const { return device_of(file_.get()); }
-    bool is_removed() const { return is_unlinked(file_.get()); }
-    bool is_missing_at(int folder, const char* name) const;
-    // Reserves up to `ahead` bytes after the end, without exceeding `bytes_max` in total. This has
-    // no effect if the file system cannot reserve space.
-    void reserve(std::uint64_t ahead, std::uint64_t bytes_max);
-
-private:
-    Descriptor file_;
-    std::uint64_t reserved_to_ = 0;
-};
-
 // Measures the disk space of an open data directory. Calls may block on the disk, and only one
 // thread at a time may make them.
 class Volume {
@@ -63,18 +44,21 @@ public:
 
     Space look(const Space::StateUsage& state) const;
     // Returns whether a file of the log was deleted. This call is fast, and any thread may make it.
-    bool has_lost_log() const { return journal_.is_removed() || log_.is_removed(); }
+    bool has_lost_log() const { return is_unlinked(journal_.get()) || is_unlinked(log_.get()); }
     // Reserves space so that the member can still truncate its log and vote when another program
-    // fills the volume.
+    // fills the volume. The file then has at most `bytes_max`. This has no effect if the file
+    // system cannot reserve space.
     void reserve_for_log(std::uint64_t bytes_max);
 
 private:
     bool has_missing_path() const;
+    Space::FileUsage log_space() const;
 
-    VolumeFile journal_;
-    VolumeFile log_;
+    Descriptor journal_;
+    Descriptor log_;
     Descriptor folder_;
     Descriptor state_folder_;
+    std::uint64_t reserved_to_ = 0;
 };
 
 }  // namespace gavel::persistence

@@ -27,8 +27,6 @@ std::optional<std::string> encode_at(statemachine::FormatLevel level,
 // Refuses what that level lacks, as its programs do.
 Result<statemachine::Entry> decode_entry(
     std::string_view bytes, statemachine::FormatLevel level = statemachine::newest_level);
-// The key of a put, as a hint: nothing is verified. Empty: it is something else.
-std::string_view key_put_by(std::string_view entry);
 // The most that `with_stamp` adds.
 inline constexpr std::size_t stamp_bytes_max = 48;
 // What the leader says, set without decoding the rest: its stamp, whether room is spared, and its
@@ -37,9 +35,6 @@ std::string with_stamp(std::string_view entry, statemachine::TimeMs stamp, bool 
                        const std::optional<statemachine::Reading>& reading = {});
 
 std::string encode(const PeerMessage& message);
-// Encodes a message in the form that a program with that newest level can read.
-std::string encode_for(statemachine::FormatLevel receiver, const PeerMessage& message);
-// Accepts the forms of all levels.
 Result<PeerMessage> decode_peer_message(std::string_view bytes);
 std::string encode(const Hello& hello);
 Result<Hello> decode_hello(std::string_view bytes);

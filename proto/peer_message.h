@@ -104,19 +104,16 @@ struct MemberReport {
 struct BootstrapBase {
     bool is_decided{};
     statemachine::Revision base{};
-    // A member of 0.1.0 takes this message for a MemberReport, and shows these two to its clients.
-    std::string client_address{};
+    std::string client_address{};  // Version 0.3.0 sends this, and no program reads it.
     std::string version{};
-    // The level of the sender's data directory. It is 0 between programs of which one is older than
-    // level 8.
-    statemachine::FormatLevel marked{};
+    statemachine::FormatLevel marked{};  // The level of the sender's data directory.
     bool operator==(const BootstrapBase&) const = default;
 };
 
 inline constexpr std::size_t marked_too_max = 256;
 static_assert(marked_too_max >= statemachine::Limits{}.members);
 
-// Goes with each report to a program that knows level 2, at whichever level the state is.
+// Goes with each report.
 struct Standing {
     statemachine::TimeMs clock{};        // The sender's wall clock.
     statemachine::FormatLevel marked{};  // Its directory refuses programs that do not know it.
@@ -130,8 +127,8 @@ inline constexpr std::size_t told_alarms_max = 16;
 inline constexpr std::size_t alarm_values_max = 8;
 inline constexpr std::size_t alarm_bytes_max = 1'024;  // Of each name and each value.
 
-// What a member would tell the doctor, so that each member can tell how all are. Goes to programs
-// that know level 4, at whichever level the state is. Nothing is decided by it.
+// What a member would tell the doctor, so that each member can tell how all are. Nothing is
+// decided by it.
 struct Condition {
     bool ready{};
     statemachine::MemberNumber leader{};

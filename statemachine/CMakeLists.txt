@@ -1,1 +1,2 @@
-gavel_module(statemachine gavel-base absl::btree)
+gavel_module(statemachine gavel-base)
+gavel_module_private(statemachine nlohmann_json::nlohmann_json)

@@ -5,33 +5,18 @@
 #include <utility>
 #include <vector>
 
+#include "statemachine/rules/rules.h"
+
 namespace gavel::statemachine {
 
 namespace {
-
-// Describes what an acquire requested.
-struct AcquireRequest {
-    SessionId session{};  // This is 0 if the acquire created its own session.
-    std::vector<AcquireLocks::Wanted> locks{};
-};
-
-std::optional<AcquireRequest> acquire_request_of(const Command& command) {
-    if (const auto* single = std::get_if<AcquireLock>(&command)) {
-        return AcquireRequest{
-            single->session,
-            {{.name = single->name, .mode = single->mode, .limit = single->limit}}};
-    }
-    const auto* several = std::get_if<AcquireLocks>(&command);
-    if (several == nullptr) return std::nullopt;
-    return AcquireRequest{several->session, several->locks};
-}
 
 StaleToken stale_token_of(const Machine& state, const std::string& lock) {
     const auto current = state.lock(lock, {.holders = 0, .waiters = 0});
     return {current ? current->latest_token : 0};
 }
 
-std::optional<Outcome> lost_grant_outcome(const Machine& state, const AcquireRequest& request,
+std::optional<Outcome> lost_grant_outcome(const Machine& state, const Acquire& request,
                                           const Outcome& first) {
     if (const auto* granted = std::get_if<LockGranted>(&first)) {
         const SessionId session = request.session != 0 ? request.session : granted->session;
@@ -94,8 +79,7 @@ Outcome prefer_held_lock(const Machine& state, const Command& command, Outcome o
 
 std::optional<Outcome> superseding_outcome(const Machine& state, const Command& command,
                                            const Outcome& first) {
-    if (const auto request = acquire_request_of(command))
-        return lost_grant_outcome(state, *request, first);
+    if (const auto request = acquire_of(command)) return lost_grant_outcome(state, *request, first);
     for (const SessionId session : sessions_of_puts(command, first)) {
         if (state.session(session) == nullptr) return SessionNotFound{session};
     }

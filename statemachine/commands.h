@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -28,10 +29,22 @@ struct OpenSession {
     bool operator==(const OpenSession&) const = default;
 };
 
+// Says who stops the sessions of others, and why. A session that holds a lock is only dismissed
+// (Session::dismissed), so that its work has stopped when the lock passes on.
+struct Intervention {
+    std::string author{};
+    std::string reason{};
+    bool is_immediate{};  // The locks pass on at once, whatever their holders are doing.
+    bool operator==(const Intervention&) const = default;
+};
+
 // A client ends its session: locks released, waits cancelled. One that held more than a command may
 // free is ended all the same, and goes on ending (SessionEnding): this command again frees more.
 struct EndSession {
     SessionId session{};
+    // From level 9 on: a third party ends it. That is implied if another identity owns the session.
+    // The outcome of a dismissal is LockHeld.
+    std::optional<Intervention> intervention{};
     bool operator==(const EndSession&) const = default;
 };
 
@@ -118,10 +131,16 @@ struct Guard {
     std::string lock{};
     Token token{};
     SessionId session{};  // 0: whoever holds the lock with that token.
+    // From level 9 on: the holder must have at least so many locks under that token.
+    std::uint64_t locks_held{};
     bool operator==(const Guard&) const = default;
 };
 // In place of a schema's revision: the value was found to fit none.
 inline constexpr Revision no_schema = ~Revision{0};
+
+// Level 9. If the writer stated no content type, this says what the value is valid as. Each form is
+// also valid as those before it. The put's `content_type` then applies only to a new key.
+enum class ValueForm : std::uint8_t { stated, bytes, text, json };
 
 struct PutKey {
     std::string key{};
@@ -136,6 +155,7 @@ struct PutKey {
     // Of the schema that the value was found to fit by whoever proposes it; 0: there was none. The
     // put is executed only if that is the one that governs the key.
     Revision schema{};
+    ValueForm form{};
     bool operator==(const PutKey&) const = default;
 };
 
@@ -147,6 +167,13 @@ struct DeleteKey {
     std::string reason{};
     bool operator==(const DeleteKey&) const = default;
 };
+
+// A recursive delete of "app/" covers the keys with that prefix, from level 9 on. That of "app"
+// covers the key of that name, too.
+inline bool names_a_tree(std::string_view name) { return name.ends_with('/'); }
+inline std::string tree_of(std::string_view name) {
+    return std::string(name) + (names_a_tree(name) ? "" : "/");
+}
 
 // The key itself and all keys below it, which begin with its name and a '/'.
 struct DeletePrefix {
@@ -167,7 +194,8 @@ struct Compare {
         version,
         value,  // Byte for byte.
         json,   // Likewise, but for blanks between the tokens of JSON.
-        token   // `name` is a lock's, `number` a token that has to be live.
+        token,  // `name` is a lock's, `number` a token that has to be live.
+        string  // Like `value`, but a key with a JSON type may hold it as a JSON string.
     };
     Kind kind{};
     std::string name{};
@@ -175,6 +203,9 @@ struct Compare {
     Bytes value{};
     SessionId session{};  // As in Guard, of a token.
     bool operator==(const Compare&) const = default;
+
+    // The cost of such a comparison grows with the stored value.
+    bool parses_json() const { return kind == Kind::json || kind == Kind::string; }
 };
 
 // What a transaction does, in this order; each operation sees what those before it did.
@@ -184,6 +215,7 @@ struct PutOperation {
     std::string content_type{};
     SessionId session{};  // As in PutKey.
     Revision schema{};    // Likewise.
+    ValueForm form{};
     bool operator==(const PutOperation&) const = default;
 };
 struct DeleteOperation {
@@ -223,6 +255,8 @@ struct RollBack {
     std::uint64_t judged{};
     // It is executed only if the keys are still what they were at that revision; from level 4 on.
     std::optional<Revision> if_as_at{};
+    // It leaves these keys and trees alone; from level 9 on.
+    std::vector<std::string> except{};
     bool operator==(const RollBack&) const = default;
 };
 
@@ -274,7 +308,14 @@ struct PinMembers {
         std::uint64_t incarnation{};
         bool operator==(const Pin&) const = default;
     };
+    // From level 9 on, a member also records the public keys of its certificates.
+    struct Key {
+        MemberNumber member{};
+        std::string sha256{};
+        bool operator==(const Key&) const = default;
+    };
     std::vector<Pin> pins{};
+    std::vector<Key> keys{};
     bool operator==(const PinMembers&) const = default;
 };
 
@@ -338,7 +379,8 @@ struct RaiseLevel {
 struct ChangeAccess {
     AccessChange change{};
     Precondition precondition{};  // On the revision of the policy or identity.
-    bool now{};                   // Sessions end, too (statemachine/access/revocation.h).
+    bool now{};                   // It revokes more sessions (statemachine/access/revocation.h).
+    Intervention intervention{};  // From level 9 on.
     bool operator==(const ChangeAccess&) const = default;
 };
 
@@ -384,6 +426,7 @@ struct ConsulOperation {
     Revision index{};
     SessionId session{};
     Revision schema{};  // As in PutKey.
+    ValueForm form{};
 
     bool puts() const { return verb <= Verb::unlock; }
     bool writes() const { return verb <= Verb::prune; }
@@ -406,11 +449,17 @@ struct EndKeyDelays {
     auto operator<=>(const EndKeyDelays&) const = default;
 };
 
-using Command = std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock,
-                             ReleaseLock, LeaveQueue, EndLockDelay, PutKey, DeleteKey,
-                             ChangeMembers, PinMembers, AcquireLocks, Transact, DeletePrefix,
-                             RollBack, SetQuota, SetSchema, ExpireSessions, RaiseLevel,
-                             ChangeAccess, NoteTokenUses, ErasePast, ConsulTransact, EndKeyDelays>;
+// Ends the pause of a recovered cluster (Globals::locks_paused_until) early; from level 9 on.
+struct ResumeLocks {
+    bool operator==(const ResumeLocks&) const = default;
+};
+
+using Command =
+    std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
+                 LeaveQueue, EndLockDelay, PutKey, DeleteKey, ChangeMembers, PinMembers,
+                 AcquireLocks, Transact, DeletePrefix, RollBack, SetQuota, SetSchema,
+                 ExpireSessions, RaiseLevel, ChangeAccess, NoteTokenUses, ErasePast, ConsulTransact,
+                 EndKeyDelays, ResumeLocks>;
 
 // A client's Idempotency-Key and what it was used for: the same key with another fingerprint is
 // refused.

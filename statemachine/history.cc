@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 
@@ -67,8 +66,8 @@ std::vector<Event> History::add(Step& step) {
     }
     auto change =
         std::make_shared<const Change>(Change{step.revision, step.time, events, signature});
-    const std::uint64_t hash = step.rows.put(history_row(step.revision), change);
-    keep(std::move(change), hash);
+    const RowMeasure measure = step.rows.put(history_row(step.revision), change);
+    keep(std::move(change), measure);
     return events;
 }
 
@@ -80,7 +79,7 @@ void History::trim(Step& step) {
 }
 
 // Watches promise to miss nothing, so no change can be cut out of the middle of the recent ones.
-void History::erase(Step& step, std::string_view key, Revision present) {
+bool History::erase(Step& step, std::string_view key, Revision present) {
     const auto is_old_value = [&](const Event& event) {
         const auto* put = std::get_if<KeyPutEvent>(&event.body);
         return put != nullptr && put->value->key == key && event.revision != present;
@@ -93,7 +92,7 @@ void History::erase(Step& step, std::string_view key, Revision present) {
     });
     const Revision through = latest != changes_.rend() ? latest->revision : floor_;
     while (floor_ < through) forget_oldest(step);
-    retained_.discard_if(step, has_old_value);
+    return retained_.discard_if(step, has_old_value);
 }
 
 void History::forget_oldest(Step& step) {
@@ -105,14 +104,8 @@ void History::forget_oldest(Step& step) {
     if (step.level >= fair_history_level) {
         retained_.add(step, std::move(oldest), previous_floor);
     } else {
-        step.rows.erase(history_row(oldest.revision), oldest.hash);
+        step.rows.erase(history_row(oldest.revision), oldest.measure);
     }
-    // The next commands need these, which have long left the cache.
-    if (changes_.size() < 4) return;
-    if (const auto& value = first_value(*changes_[0].change)) prefetch(value->key.data(), 1);
-    prefetch_shared(first_value(*changes_[1].change));
-    prefetch(changes_[2].change->events.data(), sizeof(Event));
-    prefetch_shared(changes_[3].change);
 }
 
 void History::finish_load(Revision floor) {
@@ -127,7 +120,7 @@ Revision History::floor(const Subject& subject, bool is_prefix) const {
     return retained_.floor(subject, is_prefix).value_or(floor_);
 }
 
-void History::keep(Ptr<Change> change, std::uint64_t hash) {
+void History::keep(Ptr<Change> change, RowMeasure measure) {
     const Revision revision = change->revision;
     const std::uint64_t bytes = footprint(*change);
     bytes_ += bytes;
@@ -135,7 +128,7 @@ void History::keep(Ptr<Change> change, std::uint64_t hash) {
     const auto next =
         is_newest ? changes_.end()
                   : std::ranges::upper_bound(changes_, revision, {}, &StoredChange::revision);
-    changes_.insert(next, {revision, std::move(change), hash, bytes});
+    changes_.insert(next, {revision, std::move(change), measure, bytes});
 }
 
 std::vector<Ptr<Change>> History::since(Revision revision, std::size_t limit) const {
@@ -149,6 +142,7 @@ std::vector<Ptr<Change>> History::before(Revision revision, std::size_t limit) c
     std::vector<Ptr<Change>> found;
     auto at = std::ranges::lower_bound(changes_, revision, {}, &StoredChange::revision);
     while (at != changes_.begin() && found.size() < limit) found.push_back((--at)->change);
+    retained_.append_before(revision, limit, found);
     return found;
 }
 

@@ -27,11 +27,12 @@ public:
     std::vector<Event> add(Step& step);
     // Enforces the limits. Every command ends with this.
     void trim(Step& step);
-    // Forgets the changes with a value of the key, but for that of `present`.
-    void erase(Step& step, std::string_view key, Revision present);
+    // Forgets the changes with a value of the key, but for that of `present`. Returns whether
+    // there was any.
+    bool erase(Step& step, std::string_view key, Revision present);
 
-    void load(Ptr<Change> change, std::uint64_t hash) { keep(std::move(change), hash); }
-    void load(Ptr<HistoryGap> gap, std::uint64_t hash) { retained_.load(std::move(gap), hash); }
+    void load(Ptr<Change> change, RowMeasure measure) { keep(std::move(change), measure); }
+    void load(Ptr<HistoryGap> gap, RowMeasure measure) { retained_.load(std::move(gap), measure); }
     void finish_load(Revision floor);
 
     // Every change above it is here.
@@ -44,7 +45,7 @@ public:
     void check_invariants() const;
 
 private:
-    void keep(Ptr<Change> change, std::uint64_t hash);
+    void keep(Ptr<Change> change, RowMeasure measure);
     void forget_oldest(Step& step);
 
     const Limits& limits_;

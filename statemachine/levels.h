@@ -8,7 +8,7 @@ namespace gavel::statemachine {
 // is part of the state, so the effect of a command never depends on the program's version.
 using FormatLevel = std::uint64_t;
 
-// Version 0.1.0 supports only this level.
+// Every state begins at this level.
 inline constexpr FormatLevel first_level = 1;
 inline constexpr FormatLevel access_level = 3;
 inline constexpr FormatLevel signature_level = 4;
@@ -16,11 +16,15 @@ inline constexpr FormatLevel graceful_locks_level = 5;
 inline constexpr FormatLevel consul_level = 6;
 inline constexpr FormatLevel files_level = 7;
 inline constexpr FormatLevel sequence_level = 8;
-inline constexpr FormatLevel typed_health_level = 8;
 inline constexpr FormatLevel fair_history_level = 8;
 inline constexpr FormatLevel tenant_level = 8;
 inline constexpr FormatLevel long_names_level = 8;
+inline constexpr FormatLevel one_holder_level = 9;
+
+// Below this level, a cluster only replays its log and then upgrades itself. It serves no clients,
+// and a program that lacks this level is not accepted as a peer.
+inline constexpr FormatLevel oldest_served_level = 8;
 // This program supports all levels up to this one.
-inline constexpr FormatLevel newest_level = 8;
+inline constexpr FormatLevel newest_level = 9;
 
 }  // namespace gavel::statemachine

@@ -76,6 +76,7 @@ inline constexpr std::size_t versions_shed_per_command = 64;
 // the numbers from here. A member that could not decode what was chosen would end.
 inline constexpr std::size_t name_bytes_max = 400;  // Names of locks, and of keys below level 8.
 inline constexpr std::size_t key_name_bytes_max = 2'048;
+inline constexpr std::size_t rollback_exceptions_max = 100;
 inline constexpr std::size_t label_bytes_max = 256;  // Session names, authors, reasons, types.
 inline constexpr std::size_t metadata_bytes_max = 4'096;
 inline constexpr std::size_t schema_bytes_max = 64 << 10;
@@ -104,6 +105,7 @@ inline constexpr std::size_t noted_tokens_max = 1'024;  // In one command.
 inline constexpr std::int64_t token_ttl_ms_max = 3'660LL * 24 * 3600 * 1000;
 inline constexpr std::size_t issuer_text_bytes_max = 512;  // Each text of an issuer but its keys.
 inline constexpr std::size_t issuer_keys_bytes_max = 64 << 10;
+inline constexpr std::size_t issuer_ca_bytes_max = 16 << 10;
 inline constexpr std::size_t rules_per_issuer_max = 64;
 inline constexpr std::size_t claims_per_rule_max = 8;
 inline constexpr std::size_t subject_bytes_max = 512;

@@ -13,12 +13,12 @@
 
 #include "base/result.h"
 #include "statemachine/commands.h"
-#include "statemachine/deduplication/usage.h"
 #include "statemachine/keys/key_view.h"
 #include "statemachine/keys/past.h"
 #include "statemachine/limits.h"
-#include "statemachine/locks/wait_events.h"
+#include "statemachine/locks/lock_activity.h"
 #include "statemachine/outcomes.h"
+#include "statemachine/rows/row_measure.h"
 #include "statemachine/state.h"
 #include "statemachine/subject.h"
 #include "statemachine/views.h"
@@ -28,7 +28,6 @@ namespace gavel::statemachine {
 struct AccessState;
 class PreparedRows;
 class Rights;
-class LockActivity;
 
 // What executing one slot did.
 struct Applied {
@@ -44,6 +43,7 @@ struct Applied {
     Ptr<Rights> certified{};  // Whom the caller's certificate proved. Null: it came without one.
     // The lock waits that began or ended. This view is valid until the next apply().
     std::span<const WaitEvent> waits{};
+    std::uint64_t changed_text_bytes{};  // The sum of RowMeasure::text_bytes over `changed`.
 };
 
 // The replicated state: sessions, locks, keys, and what has been seen of requests. A plain data
@@ -62,13 +62,6 @@ public:
     // A no-op: only the applied slot moves.
     void apply_noop(Revision slot);
 
-    // Commands for these keys come next, `expected_max` at most. It changes nothing: the processor
-    // fetches what they need all at once, where each would wait for it in turn.
-    static constexpr std::size_t expected_max = 16;
-    void expect(std::span<const std::string_view> keys) const;
-    // The same before key().
-    void expect_reads(std::span<const std::string_view> keys) const;
-
     // Restores a state from its rows, in any order (sorted by key is fastest), then its globals.
     // False from finish_load: the rows' hash differs from what the globals say, or no commands can
     // have left such epochs.
@@ -80,6 +73,8 @@ public:
     Revision applied() const { return globals().applied; }
     // Of everything replicated; equal at equal applied slots on all members.
     std::uint64_t hash() const;
+    // The estimate covers every row, and is current also while a state is being loaded.
+    StateMemory memory() const;
     void check_invariants() const;
     const Limits& limits() const;
     // False also where that is so long ago that it is not known any more.
@@ -95,6 +90,9 @@ public:
     // Why the command would be refused if it were the next one.
     std::optional<Denied> denial(const Caller& caller, const Command& command) const;
     std::optional<Denied> denial_of_keep_alive(const Caller& caller, SessionId session) const;
+    // Returns the live sessions that a change revokes, after it has been applied to `before`.
+    std::vector<SessionId> sessions_revoked_by(const ChangeAccess& command,
+                                               const AccessState& before) const;
 
     // Views, valid until the next apply(); the Ptrs in them are immutable and may be kept.
     Ptr<Session> session(SessionId id) const;  // Null: it has ended, or never was.
@@ -113,6 +111,7 @@ public:
     std::optional<LockView> lock(std::string_view name) const { return lock(name, {}); }
     Ptr<Holder> holder(std::string_view lock, SessionId session) const;  // Null: does not hold it.
     std::size_t queue_length(std::string_view lock) const;
+    std::size_t contender_count(std::string_view lock) const;  // Its holders and waiters.
     // One that holds the lock with that token; null: nobody does.
     Ptr<Holder> holder_with(std::string_view lock, Token token) const;
     // By that session; 0: by anybody.
@@ -145,9 +144,13 @@ public:
     // The latest put, or the latest deletion that is remembered; 0: none. It looks at every name
     // with the prefix.
     Revision last_change(std::string_view name, bool is_prefix) const;
-    // What the command would tell if it were the next one.
-    Applied look(const ConsulTransact& command) const;
-    Applied look(const Transact& command) const;  // Its branches must contain only gets.
+    // Returns the outcome and the events that a command on keys would have as the next one. It runs
+    // the command's own code, and changes nothing.
+    Applied look(const Command& command) const;
+    // See estimate_cost() in statemachine/rules/rules.h. The second one assumes that the locks of
+    // an acquire are contended by the time it is executed.
+    std::uint64_t cost_of(const Command& command, const Caller& caller = {}) const;
+    std::uint64_t contended_cost_of(const Command& command) const;
     // What keys were at a revision, which is not above applied(). A list looks at so many names and
     // no more, and may end before `limit` is reached.
     KeyAt key_at(std::string_view key, Revision revision) const;
@@ -182,7 +185,7 @@ public:
     // since >= globals().history_floor. For one name or prefix, history_floor() may be lower.
     std::vector<Ptr<Change>> history(Revision since, std::size_t limit) const;
     Revision history_floor(const Subject& subject, bool is_prefix) const;
-    // Those below `before` and above globals().history_floor, newest first.
+    // Those below `before`, newest first. They are complete as for history().
     std::vector<Ptr<Change>> history_before(Revision before, std::size_t limit) const;
 
 private:

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <span>
+#include <string_view>
 #include <utility>
 
 #include "base/invariant.h"
@@ -185,7 +187,56 @@ RemovedMember removal_of(const Member& member, Revision first_slot, const Global
     return {member.id, member.name, first_slot, member.peer_address, globals.elapsed};
 }
 
+bool lists(const Epoch& epoch, MemberNumber member) {
+    return std::ranges::count(epoch.members, member, &Member::id) > 0;
+}
+
+bool is_in_any_epoch(const Globals& globals, MemberNumber member) {
+    return std::ranges::any_of(globals.epochs,
+                               [member](const Epoch& epoch) { return lists(epoch, member); });
+}
+
+void keep_newest_keys(std::vector<MemberKey>& keys, std::size_t count_max, const auto& counts) {
+    while (static_cast<std::size_t>(std::ranges::count_if(keys, counts)) > count_max)
+        keys.erase(std::ranges::find_if(keys, counts));
+}
+
+// The keys move to the end, so that those of the earliest removal are forgotten first.
+void mark_keys_removed(std::vector<MemberKey>& keys, MemberNumber member) {
+    const auto first = std::stable_partition(
+        keys.begin(), keys.end(), [member](const MemberKey& key) { return key.member != member; });
+    for (MemberKey& key : std::span(first, keys.end())) key.is_removed = true;
+    keep_newest_keys(keys, removed_keys_max, [](const MemberKey& key) { return key.is_removed; });
+}
+
+void record_key(Globals& globals, const PinMembers::Key& used) {
+    if (!is_in_any_epoch(globals, used.member)) return;
+    std::vector<MemberKey>& keys = globals.member_keys;
+    // This also drops the keys of members that a recovery has replaced.
+    std::erase_if(keys, [&](const MemberKey& key) {
+        return (key.member == used.member && key.sha256 == used.sha256) ||
+               (!key.is_removed && !is_in_any_epoch(globals, key.member));
+    });
+    keys.push_back({used.member, used.sha256, !lists(globals.epochs.back(), used.member)});
+    keep_newest_keys(keys, keys_per_member_max,
+                     [&](const MemberKey& key) { return key.member == used.member; });
+}
+
 }  // namespace
+
+std::vector<MemberKey> revoked_keys(const Globals& globals) {
+    std::vector<MemberKey> revoked;
+    std::set<std::string_view> in_use;
+    for (const MemberKey& key : globals.member_keys) {
+        if (is_in_any_epoch(globals, key.member)) {
+            in_use.insert(key.sha256);
+        } else if (key.is_removed) {
+            revoked.push_back(key);
+        }
+    }
+    std::erase_if(revoked, [&](const MemberKey& key) { return in_use.contains(key.sha256); });
+    return revoked;
+}
 
 void Members::found(std::vector<Member> members) {
     std::ranges::sort(members, {}, &Member::id);
@@ -228,6 +279,7 @@ Outcome Members::change(Revision slot, const ChangeMembers& command,
     for (const Member& member : newest.members) {
         if (find(next.members, member.id) != next.members.end()) continue;
         globals_.removed.push_back(removal_of(member, next.first_slot, globals_));
+        mark_keys_removed(globals_.member_keys, member.id);
     }
     if (globals_.removed.size() > limits_.removed_members) {
         const auto excess = globals_.removed.size() - limits_.removed_members;
@@ -243,6 +295,7 @@ Outcome Members::change(Revision slot, const ChangeMembers& command,
 }
 
 void Members::pin(const PinMembers& command) {
+    for (const auto& key : command.keys) record_key(globals_, key);
     for (const auto& pin : command.pins) {
         for (Epoch& epoch : globals_.epochs) {
             const auto member = find(epoch.members, pin.member);
@@ -263,9 +316,7 @@ void Members::forget_the_past() {
 
 bool Members::is_gone(MemberNumber member) const {
     if (member == 0 || member >= globals_.next_member) return false;
-    return std::ranges::none_of(globals_.epochs, [member](const Epoch& epoch) {
-        return std::ranges::find(epoch.members, member, &Member::id) != epoch.members.end();
-    });
+    return !is_in_any_epoch(globals_, member);
 }
 
 const char* Members::broken_claim() const {

@@ -39,4 +39,7 @@ private:
     Globals& globals_;
 };
 
+// Returns the keys of removed members that govern no open slot, unless another member uses them.
+std::vector<MemberKey> revoked_keys(const Globals& globals);
+
 }  // namespace gavel::statemachine

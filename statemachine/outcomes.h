@@ -126,7 +126,9 @@ struct RollBackRefused {
         future,         // The revision is yet to come.
         too_many_keys,  // That would change, or that would have to be looked at.
         too_large,      // The values that would have to be put.
-        changed         // `key` is not what it was at RollBack::if_as_at.
+        changed,        // `key` is not what it was at RollBack::if_as_at.
+        ephemeral,      // `key` belongs or belonged to a session, so it cannot be rolled back.
+        unmatched       // `key` is an entry of RollBack::except that matches no key.
     };
     Reason reason{};
     std::string key{};

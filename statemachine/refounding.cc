@@ -7,6 +7,8 @@
 
 #include "base/invariant.h"
 #include "statemachine/access/registry.h"
+#include "statemachine/legacy/upgrade.h"
+#include "statemachine/lock_pause.h"
 #include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
@@ -89,7 +91,7 @@ Refounding refound(const Machine& old, Revision base, Member founder, OldAccess 
 
     std::vector<Row> rows = old.rows();
     std::erase_if(rows, is_left_behind);
-    if (access == OldAccess::dropped && old.access()->is_on()) {
+    if (access == OldAccess::dropped) {
         std::erase_if(rows, is_of_access);
         for (Row& row : closed_access_rows(base)) rows.push_back(std::move(row));
     }
@@ -117,6 +119,26 @@ Refounding refound(const Machine& old, Revision base, Member founder, OldAccess 
     fresh.globals.history_floor = base;
     fresh.globals.epochs.front().first_slot = base + 1;
     return fresh;
+}
+
+DurationMs safe_lock_pause(const Machine& old) {
+    const LongestLeases& recorded = old.globals().longest_leases;
+    DurationMs pause = std::max({lock_pause_ms_min, recorded.current, recorded.previous});
+    // Below level 9 nothing is recorded, and a waiter may have been granted its lock since.
+    for (const auto& [id, session] : old.sessions()) {
+        const std::size_t locked_keys = session->consul ? old.key_count_of(id) : 0;
+        if (old.held_count_of(id) + old.waited_for_count_of(id) + locked_keys > 0)
+            pause = std::max(pause, session->ttl + session->lock_delay);
+    }
+    return pause;
+}
+
+void succeed(Globals& fresh, std::uint32_t fingerprint, DurationMs pause) {
+    // The state has no sessions, so the upgrade changes no row.
+    initialise_new_globals(fresh, newest_level, fresh.applied);
+    fresh.level = newest_level;
+    fresh.inherited_fingerprint = fingerprint;
+    fresh.locks_paused_until = pause > 0 ? fresh.elapsed + pause : 0;
 }
 
 LeftBehind left_behind(const Machine& old) {

@@ -34,6 +34,12 @@ enum class OldAccess : std::uint8_t { kept, dropped };
 Refounding refound(const Machine& old, Revision base, Member founder,
                    OldAccess access = OldAccess::kept);
 
+// Returns for how long a holder may rely on a lock that the old cluster granted after `old`.
+DurationMs safe_lock_pause(const Machine& old);
+// Makes a refounded state the successor of the cluster with that fingerprint. It gets the newest
+// format level, and grants no lock until it has had a leader for `pause`.
+void succeed(Globals& fresh, std::uint32_t fingerprint, DurationMs pause);
+
 // What a new cluster would be made without.
 struct LeftBehind {
     std::size_t sessions{};

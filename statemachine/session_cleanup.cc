@@ -10,6 +10,15 @@ Outcome SessionCleanup::end(Step& step, const EndSession& command) {
     const auto ending = sessions_.find_ending(command.session);
     const bool by_client = ending && ending->ending == ReleaseReason::session_ended;
     if (!sessions_.contains(command.session) && !by_client) return SessionNotFound{command.session};
+    const IdentityId owner = sessions_.at(command.session).owner;
+    const bool is_foreign = owner != anonymous_id && owner != step.owner();
+    if (!by_client && (command.intervention || is_foreign)) {
+        Locks::Names touched;
+        const bool stays = dismiss_holder(step, command.session,
+                                          command.intervention.value_or(Intervention{}), touched);
+        locks_.hand_on(step, std::move(touched));
+        if (stays) return LockHeld{.holder = command.session};
+    }
     end(step, {&command.session, 1}, ReleaseReason::session_ended);
     const std::size_t left = count_held(command.session);
     if (left > 0) return SessionEnding{left};
@@ -35,7 +44,24 @@ void SessionCleanup::end(Step& step, std::span<const SessionId> ids, ReleaseReas
     locks_.hand_on(step, std::move(touched));
 }
 
-void SessionCleanup::expire_all(Step& step, std::span<const SessionId> ids, Locks::Names touched) {
+// Returns whether the session stays until it has released its locks, or expires.
+bool SessionCleanup::dismiss_holder(Step& step, SessionId id, const Intervention& intervention,
+                                    Locks::Names& touched) {
+    if (step.level < one_holder_level) return false;
+    // The keys of a Consul session are its locks. Without a TTL, it might never give them up.
+    const Session& session = sessions_.at(id);
+    const bool holds_locks = session.consul ? session.has_ttl() && keys_.count_of(id) > 0
+                                            : !locks_.claim_of(id).held.empty();
+    if (!holds_locks) return false;
+    // Even an immediate end records who caused it.
+    locks_.dismiss(step, id, intervention.author, intervention.reason, touched);
+    return !intervention.is_immediate;
+}
+
+void SessionCleanup::revoke(Step& step, std::vector<SessionId> ids,
+                            const Intervention& intervention, Locks::Names touched) {
+    std::erase_if(ids,
+                  [&](SessionId id) { return dismiss_holder(step, id, intervention, touched); });
     for (const SessionId id : ids) {
         sessions_.end(step, id, ReleaseReason::session_expired);
         locks_.leave_queues(step, id, touched);

@@ -25,12 +25,16 @@ public:
     Outcome end(Step& step, const EndSession& command);
     // Ends as many of the sessions as one command may, or continues to release what they hold.
     void end(Step& step, std::span<const SessionId> ids, ReleaseReason reason);
-    // Expires all these live sessions. `touched` names other locks whose queues have changed.
-    void expire_all(Step& step, std::span<const SessionId> ids, Locks::Names touched);
+    // Expires all these live sessions, except those that the intervention only dismisses. `touched`
+    // names other locks whose queues have changed.
+    void revoke(Step& step, std::vector<SessionId> ids, const Intervention& intervention,
+                Locks::Names touched);
     // Ends the sessions with Session::ends_with_locks that have lost their last lock or wait.
     void end_unclaimed(Step& step);
 
 private:
+    bool dismiss_holder(Step& step, SessionId id, const Intervention& intervention,
+                        Locks::Names& touched);
     std::size_t count_held(SessionId id) const;
     std::size_t release(Step& step, SessionId id, std::size_t budget, Locks::Names& touched);
 

@@ -52,7 +52,7 @@ void Sessions::end(Step& step, SessionId id, ReleaseReason reason) {
     const auto at = sessions_.find(id);
     invariant(at != sessions_.end(), "only a session that lives is ended");
     RowKey row = session_row(id);
-    const std::uint64_t replaced = row_hash(row, at->second);
+    const RowMeasure replaced = measure_row(row, at->second);
     Session session = *at->second;
     session.ending = reason;
     if (session.consul) step.changes_consul_session = true;
@@ -73,11 +73,12 @@ void Sessions::dismiss(Step& step, SessionId id, const std::string& author,
     if (!is_welcome(id)) return;
     Ptr<Session>& present = sessions_.at(id);
     RowKey row = session_row(id);
-    const std::uint64_t replaced = row_hash(row, present);
+    const RowMeasure replaced = measure_row(row, present);
     Session session = *present;
     session.dismissed = step.revision;
     session.dismissed_by = author;
     session.dismissed_for = reason;
+    if (step.level >= one_holder_level) session.dismissed_identity = step.identity_name();
     present = std::make_shared<const Session>(std::move(session));
     step.rows.put(std::move(row), present, replaced);
 }
@@ -91,8 +92,8 @@ void Sessions::close(Step& step, SessionId id) {
     const auto at = ending_.find(id);
     invariant(at != ending_.end(), "only a session that has ended is forgotten");
     RowKey row = session_row(id);
-    const std::uint64_t hash = row_hash(row, at->second);
-    step.rows.erase(std::move(row), hash);
+    const RowMeasure measure = measure_row(row, at->second);
+    step.rows.erase(std::move(row), measure);
     step.usage->remove(charge_of(*at->second));
     ending_.erase(at);
 }

@@ -30,6 +30,7 @@ struct Session {
     Revision dismissed{};
     std::string dismissed_by{};
     std::string dismissed_for{};
+    std::string dismissed_identity{};     // From level 9 on; as in KeyValue.
     std::optional<ConsulTerms> consul{};  // OpenSession
 
     bool has_ttl() const { return ttl != 0 || !consul; }
@@ -289,6 +290,26 @@ struct RemovedMember {
     bool operator==(const RemovedMember&) const = default;
 };
 
+// The public key of a certificate that a member has used.
+struct MemberKey {
+    MemberNumber member{};
+    std::string sha256{};
+    // A recovery replaces the members without removing them, so it leaves this false.
+    bool is_removed{};
+    bool operator==(const MemberKey&) const = default;
+};
+inline constexpr std::size_t key_digest_bytes_max = 64;
+inline constexpr std::size_t keys_per_member_max = 8;
+inline constexpr std::size_t removed_keys_max = 256;
+
+// The longest TTL plus lock-delay of the locks that were granted in two consecutive periods.
+struct LongestLeases {
+    DurationMs current{};
+    DurationMs previous{};
+    TimeMs period_began{};  // By the age clock.
+    bool operator==(const LongestLeases&) const = default;
+};
+
 // What belongs to no row: written with every commit of rows, in the same transaction.
 struct Globals {
     Revision applied{};
@@ -318,6 +339,12 @@ struct Globals {
     // evicted.
     Revision clients_floor{};
     TimeMs clients_floor_at{};
+    // From level 9 on. A recovered cluster keeps the fingerprint of the one that it replaces, and
+    // grants no lock until that one's holders must have stopped.
+    std::uint32_t inherited_fingerprint{};
+    TimeMs locks_paused_until{};  // By the age clock; 0 if locks are not paused.
+    LongestLeases longest_leases{};
+    std::vector<MemberKey> member_keys{};  // From level 9 on. The oldest is first.
     bool operator==(const Globals&) const = default;
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,7 @@ struct Step {
     // Who asked for it and why, as the command says.
     std::string_view author{};
     std::string_view reason{};
+    std::string_view idempotency_key{};  // Empty unless the outcome is recorded under it.
     // Who has proved to ask for it. Null: anonymous without access control, or the cluster.
     const Caller* caller{};
     const Identity* identity{};
@@ -43,8 +45,14 @@ struct Step {
     std::size_t released_bytes{};        // Of the values of keys whose sessions have ended.
     MemberNumber member{};               // Whose client asks; 0: the leader itself does.
     bool changes_consul_session{};
+    bool are_locks_paused{};
+    bool is_preview{};           // Changes of keys are reported as events, but not made.
+    DurationMs longest_lease{};  // The longest TTL plus lock-delay of the locks that it granted.
     std::string signer{};  // identity_name() of the command, for what follows from it.
 
+    void record_lease_of(const Session& holder) {
+        longest_lease = std::max(longest_lease, holder.ttl + holder.lock_delay);
+    }
     IdentityId owner() const { return identity != nullptr ? identity->id : anonymous_id; }
     std::string identity_name() const {
         if (identity == nullptr && level >= signature_level) return signer;

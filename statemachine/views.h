@@ -7,8 +7,8 @@
 
 #include "statemachine/state.h"
 
-// These are the results of Machine's queries for locks and quotas. The rows in them are immutable,
-// so they may be kept and passed to other threads.
+// These are the results of Machine's queries for locks, quotas and usage. The rows in them are
+// immutable, so they may be kept and passed to other threads.
 namespace gavel::statemachine {
 
 struct LockView {
@@ -47,6 +47,16 @@ struct IdentityUsage {
     std::uint64_t clients{};           // This counts the client IDs of sequenced idempotency keys.
     std::uint64_t tokens{};
     bool operator==(const IdentityUsage&) const = default;
+};
+
+// Describes how full the deduplication tables are.
+struct DeduplicationUsage {
+    std::uint64_t plain_keys{};
+    std::uint64_t clients{};  // This counts the client IDs of sequenced keys.
+    // Ordinary writes with a new plain key are refused once `used` reaches `capacity`. Both count
+    // bytes from level 8 on. Below that they count the keys that are too young to be dropped.
+    std::uint64_t used{};
+    std::uint64_t capacity{};
 };
 
 }  // namespace gavel::statemachine

@@ -17,6 +17,8 @@ from support.run import SANITIZED, Run  # noqa: E402
 EXIT_SKIPPED = 77
 # A client test runs three clusters, and a browser keeps two cores busy. Several at once would miss deadlines.
 ONE_AT_A_TIME = [('e2e', 'clients'), ('system', 'browser')]
+# This is the heaviest client test. At the end of its group, the other processes have run out of tests.
+LAST_IN_GROUP = 'test_python_many_tasks.py'
 
 
 def default_seed():
@@ -63,7 +65,7 @@ def pytest_itemcollected(item):
         item.add_marker('long')
     elif folder[0] == 'e2e' and not item.get_closest_marker('smoke'):
         item.add_marker('full')
-    if folder in ONE_AT_A_TIME:
+    if folder in ONE_AT_A_TIME and not item.get_closest_marker('untimed'):
         item.add_marker(pytest.mark.xdist_group(folder[1]))
 
 
@@ -72,8 +74,12 @@ def pytest_collection_modifyitems(config, items):
         return ((item.get_closest_marker('long') and not config.option.long)
                 or (item.get_closest_marker('unsanitized') and SANITIZED))
 
+    def start_order(item):
+        # A group runs in one process and is the longest unit of work, so it starts first.
+        return not item.get_closest_marker('xdist_group'), item.path.name == LAST_IN_GROUP
+
     config.hook.pytest_deselected(items=[item for item in items if is_excluded(item)])
-    items[:] = [item for item in items if not is_excluded(item)]
+    items[:] = sorted((item for item in items if not is_excluded(item)), key=start_order)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -1,5 +1,6 @@
 #include "tls/authority.h"
 
+#include <absl/strings/ascii.h>
 #include <arpa/inet.h>
 #include <openssl/bn.h>
 #include <openssl/x509v3.h>
@@ -9,7 +10,9 @@
 #include <optional>
 #include <string_view>
 
+#include "base/text_format.h"
 #include "tls/owned.h"
+#include "tls/trust_store.h"
 
 namespace gavel::tls {
 namespace {
@@ -18,7 +21,7 @@ constexpr std::size_t label_bytes_max = 63;  // See RFC 1035, section 2.3.4.
 constexpr int serial_bits = 127;             // This gives a positive number of 16 bytes.
 
 std::optional<std::string> as_ip(const std::string& text) {
-    const int family = text.find(':') == std::string::npos ? AF_INET : AF_INET6;
+    const int family = !text.contains(':') ? AF_INET : AF_INET6;
     in6_addr ip{};
     std::array<char, INET6_ADDRSTRLEN> written{};
     if (inet_pton(family, text.c_str(), &ip) != 1) return std::nullopt;
@@ -67,13 +70,9 @@ void add_extension(const Certificate& issued, const Certificate& issuer, int kin
     checked(X509_add_ext(issued.native(), extension.get(), -1));
 }
 
-std::string alternative_names(const std::vector<std::string>& hosts) {
-    std::string names;
-    for (const std::string& host : hosts) {
-        if (!names.empty()) names += ',';
-        names += (as_ip(host) ? "IP:" : "DNS:") + host;
-    }
-    return names;
+std::string alternative_names(std::vector<std::string> hosts) {
+    for (std::string& host : hosts) host.insert(0, as_ip(host) ? "IP:" : "DNS:");
+    return join_list(hosts, ",");
 }
 
 bool sign_certificate(const Certificate& issued, const Authority& issuer) {
@@ -81,20 +80,6 @@ bool sign_certificate(const Certificate& issued, const Authority& issuer) {
         X509_set_issuer_name(issued.native(), X509_get_subject_name(issuer.certificate.native())));
     // Without a digest, OpenSSL chooses one that suits the key.
     return X509_sign(issued.native(), issuer.key.native(), nullptr) > 0;
-}
-
-// Returns X509_V_OK if a peer would accept the certificate. A CA that was created elsewhere may be
-// limited to other purposes or names.
-int verify_for_purpose(const Certificate& issued, const Certificate& issuer, int purpose) {
-    const auto trusted = owned(checked(X509_STORE_new()), X509_STORE_free);
-    checked(X509_STORE_add_cert(trusted.get(), issuer.native()));
-    const auto context = owned(checked(X509_STORE_CTX_new()), X509_STORE_CTX_free);
-    checked(X509_STORE_CTX_init(context.get(), trusted.get(), issued.native(), nullptr));
-    checked(X509_STORE_CTX_set_purpose(context.get(), purpose));
-    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context.get()), security_level);
-    X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
-    return X509_verify_cert(context.get()) == 1 ? X509_V_OK
-                                                : X509_STORE_CTX_get_error(context.get());
 }
 
 }  // namespace
@@ -106,7 +91,7 @@ Result<std::string, ConfigError> read_host(const std::string& input) {
     const std::size_t first = std::min(input.find_first_not_of(" \t"), input.size());
     std::string host = input.substr(first, input.find_last_not_of(" \t\r") + 1 - first);
     const bool has_brackets = host.starts_with('[') && host.ends_with(']');
-    if (host.find('\0') != std::string::npos) return ConfigError{"a host name contains a NUL byte"};
+    if (host.contains('\0')) return ConfigError{"a host name contains a NUL byte"};
     if (const auto ip = as_ip(has_brackets ? host.substr(1, host.size() - 2) : host)) {
         if (is_wildcard({.host = *ip}))
             return invalid("is a wildcard address, which clients cannot connect to");
@@ -117,14 +102,14 @@ Result<std::string, ConfigError> read_host(const std::string& input) {
         return ConfigError{"specify only the host, without a scheme, user, port or path"};
     }
     if (host.ends_with('.')) host.pop_back();
-    for (char& c : host) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    absl::AsciiStrToLower(&host);
     if (!is_dns_name(host)) return invalid("is neither an ASCII DNS name nor an IP address");
     return {boost::system::in_place_value, host};
 }
 
 Authority Authority::create(const std::string& name, Validity validity) {
     const Key key = Key::generate();
-    const Certificate issued = new_certificate(name, key, validity);
+    Certificate issued = new_certificate(name, key, validity);
     add_extension(issued, issued, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
     add_extension(issued, issued, NID_key_usage, "critical,keyCertSign,cRLSign");
     add_extension(issued, issued, NID_subject_key_identifier, "hash");
@@ -135,7 +120,7 @@ Authority Authority::create(const std::string& name, Validity validity) {
 
 Result<Certificate, ConfigError> Authority::sign(const Subject& subject, const Key& subject_key,
                                                  Validity validity) const {
-    const Certificate issued = new_certificate(subject.name, subject_key, validity);
+    Certificate issued = new_certificate(subject.name, subject_key, validity);
     const bool serves = !subject.hosts.empty();
     add_extension(issued, certificate, NID_basic_constraints, "critical,CA:FALSE");
     add_extension(issued, certificate, NID_key_usage, "critical,digitalSignature");
@@ -148,10 +133,13 @@ Result<Certificate, ConfigError> Authority::sign(const Subject& subject, const K
         add_extension(issued, certificate, NID_subject_alt_name, alternative_names(subject.hosts));
     if (!sign_certificate(issued, *this))
         return ConfigError{"OpenSSL cannot sign with the CA's key"};
-    int result = verify_for_purpose(issued, certificate, X509_PURPOSE_SSL_CLIENT);
-    if (serves && result == X509_V_OK)
-        result = verify_for_purpose(issued, certificate, X509_PURPOSE_SSL_SERVER);
-    if (result != X509_V_OK) return ConfigError{X509_verify_cert_error_string(result)};
+    // A CA that was created elsewhere may be limited to other purposes or names.
+    for (const Party party : {Party::client, Party::server}) {
+        if (party == Party::server && !serves) continue;
+        const TrustStore peer({certificate}, {}, {.party = party});
+        const auto path = peer.verify({issued}, TrustStore::DateCheck::ignore);
+        if (!path) return ConfigError{X509_verify_cert_error_string(path.error().code)};
+    }
     return issued;
 }
 

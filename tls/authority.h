@@ -6,7 +6,6 @@
 #include "base/address.h"
 #include "base/result.h"
 #include "tls/certificate.h"
-#include "tls/key.h"
 
 namespace gavel::tls {
 

@@ -1,18 +1,29 @@
 #include "tls/certificate.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
 #include <arpa/inet.h>
+#include <openssl/core_names.h>
+#include <openssl/ec.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <array>
 #include <ctime>
 
-#include "tls/der.h"
 #include "tls/owned.h"
 #include "tls/pem.h"
 
 namespace gavel::tls {
 namespace {
+
+// A key with a corrupt private part still matches its certificate, but its signatures are invalid.
+bool can_sign(EVP_PKEY* key) {
+    const auto context = owned(EVP_PKEY_CTX_new(key, nullptr), EVP_PKEY_CTX_free);
+    return context && EVP_PKEY_can_sign(key) == 1 && EVP_PKEY_pairwise_check(context.get()) == 1;
+}
 
 std::string text_of(const ASN1_STRING* string) {
     unsigned char* bytes = nullptr;
@@ -57,23 +68,65 @@ bool is_other_known_kind(const PemBlock& block) {
 
 // Formats the name in ASCII, as RFC 2253 specifies.
 std::string distinguished_name(const X509_NAME* name) {
-    const auto text = owned(checked(BIO_new(BIO_s_mem())), BIO_free_all);
-    X509_NAME_print_ex(text.get(), name, 0, XN_FLAG_RFC2253);
-    char* bytes = nullptr;
-    const long size = BIO_get_mem_data(text.get(), &bytes);
-    return {bytes, bytes + size};
+    return written_by([&](BIO* output) { X509_NAME_print_ex(output, name, 0, XN_FLAG_RFC2253); });
 }
 
 std::string upper_hex(const unsigned char* bytes, std::size_t count) {
-    constexpr std::string_view digits = "0123456789ABCDEF";
-    std::string text;
-    for (std::size_t at = 0; at < count; ++at) {
-        text += {digits[bytes[at] / 16U], digits[bytes[at] % 16U]};
-    }
-    return text;
+    return absl::AsciiStrToUpper(
+        absl::BytesToHexString({reinterpret_cast<const char*>(bytes), count}));
+}
+
+std::string sha256_by(int (*compute)(const X509*, const EVP_MD*, unsigned char*, unsigned*),
+                      const X509* certificate) {
+    std::array<unsigned char, 32> digest{};
+    checked(compute(certificate, EVP_sha256(), digest.data(), nullptr));
+    return upper_hex(digest.data(), digest.size());
 }
 
 }  // namespace
+
+Key::Key(EVP_PKEY* adopted) : key_(adopted, EVP_PKEY_free) {}
+
+Key Key::generate() { return Key(checked(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"))); }
+
+Result<Key, ConfigError> Key::read(std::string_view pem) {
+    auto blocks = read_pem(pem);
+    if (!blocks) return blocks.error();
+    std::erase_if(*blocks, [](const PemBlock& block) { return !block.is_key(); });
+    if (blocks->empty()) return ConfigError{"contains no PEM private key"};
+    if (blocks->size() > 1) return ConfigError{"contains more than one private key"};
+    const PemBlock& block = blocks->front();
+    if (block.is_encrypted) {
+        return ConfigError{
+            "contains a key with a passphrase; remove the passphrase with openssl pkey"};
+    }
+    Key key(from_der(block.der, d2i_AutoPrivateKey, EVP_PKEY_free));
+    if (key.native() == nullptr || !can_sign(key.native())) {
+        return ConfigError{"has a key at line " + std::to_string(block.line) +
+                           " that is corrupt or unsuitable for TLS"};
+    }
+    return key;
+}
+
+bool Key::suits_tls() const {
+    const auto is_of_kind = [this](const char* kind) { return EVP_PKEY_is_a(native(), kind) == 1; };
+    if (std::ranges::any_of(std::array{"RSA", "RSA-PSS", "ED25519", "ED448"}, is_of_kind))
+        return true;
+    std::array<char, 64> name{};
+    if (EVP_PKEY_get_group_name(native(), name.data(), name.size(), nullptr) != 1) return false;
+    // Clients reject a curve that is given by explicit parameters.
+    int has_explicit_parameters = 0;
+    EVP_PKEY_get_int_param(native(), OSSL_PKEY_PARAM_EC_DECODED_FROM_EXPLICIT_PARAMS,
+                           &has_explicit_parameters);
+    const std::string_view curve(has_explicit_parameters == 0 ? name.data() : "");
+    return curve == "prime256v1" || curve == "secp384r1" || curve == "secp521r1";
+}
+
+std::string Key::pem() const {
+    return written_by([this](BIO* output) {
+        checked(PEM_write_bio_PrivateKey(output, native(), nullptr, nullptr, 0, nullptr, nullptr));
+    });
+}
 
 Date date_of(const ASN1_TIME* time) {
     std::tm parts{};
@@ -83,9 +136,13 @@ Date date_of(const ASN1_TIME* time) {
 
 Certificate::Certificate(X509* adopted) : certificate_(adopted, X509_free) {}
 
-Certificate Certificate::share(X509* borrowed) {
-    checked(X509_up_ref(borrowed));
-    return Certificate(borrowed);
+std::vector<Certificate> Certificate::share_all(const stack_st_X509* borrowed) {
+    std::vector<Certificate> all;
+    for (int at = 0; at < sk_X509_num(borrowed); ++at) {
+        checked(X509_up_ref(sk_X509_value(borrowed, at)));
+        all.emplace_back(sk_X509_value(borrowed, at));
+    }
+    return all;
 }
 
 Result<std::vector<Certificate>, ConfigError> Certificate::read_all(std::string_view pem) {
@@ -127,8 +184,7 @@ bool Certificate::has_name(const std::string& name) const {
     const Names all = names();
     const auto matches = [&](const std::string& each) { return same_host(each, name); };
     return matches(all.common) || std::ranges::any_of(all.dns, matches) ||
-           std::ranges::find(all.ips, name) != all.ips.end() ||
-           std::ranges::find(all.uris, name) != all.uris.end();
+           std::ranges::contains(all.ips, name) || std::ranges::contains(all.uris, name);
 }
 
 bool Certificate::matches_host(std::string host) const {
@@ -196,15 +252,12 @@ std::string Certificate::serial() const {
                      static_cast<std::size_t>(ASN1_STRING_length(number)));
 }
 
-std::string Certificate::sha256() const {
-    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-    unsigned size = 0;
-    checked(X509_digest(native(), EVP_sha256(), digest.data(), &size));
-    return upper_hex(digest.data(), size);
-}
+std::string Certificate::sha256() const { return sha256_by(X509_digest, native()); }
+
+std::string Certificate::key_sha256() const { return sha256_by(X509_pubkey_digest, native()); }
 
 std::string Certificate::pem() const {
-    return write_pem("CERTIFICATE", to_der(native(), i2d_X509));
+    return written_by([this](BIO* output) { checked(PEM_write_bio_X509(output, native())); });
 }
 
 }  // namespace gavel::tls

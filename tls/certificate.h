@@ -10,9 +10,31 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "tls/key.h"
+
+struct stack_st_X509;
 
 namespace gavel::tls {
+
+// A private key. It is immutable, so copies share it.
+class Key {
+public:
+    // Generates an ECDSA key on P-256. Every TLS client supports it, and it signs far faster than
+    // RSA.
+    static Key generate();
+    // Returns the only key of a PEM text, which may also contain certificates. Errors have the form
+    // of read_pem().
+    static Result<Key, ConfigError> read(std::string_view pem);
+
+    // TLS 1.3 signs only with RSA, EdDSA and three elliptic curves.
+    bool suits_tls() const;
+    std::string pem() const;
+    EVP_PKEY* native() const { return key_.get(); }
+
+private:
+    explicit Key(EVP_PKEY* adopted);
+
+    std::shared_ptr<EVP_PKEY> key_;
+};
 
 // This is Debian's default, which rejects RSA keys below 2,048 bits.
 inline constexpr int security_level = 2;
@@ -51,7 +73,7 @@ public:
     // read_pem().
     static Result<std::vector<Certificate>, ConfigError> read_all(std::string_view pem);
     explicit Certificate(X509* adopted);
-    static Certificate share(X509* borrowed);
+    static std::vector<Certificate> share_all(const stack_st_X509* borrowed);
 
     Names names() const;
     // Returns whether `name` is one of its names. Wildcards do not match.
@@ -74,6 +96,7 @@ public:
     // These return upper-case hexadecimal, as openssl(1) prints it.
     std::string serial() const;
     std::string sha256() const;
+    std::string key_sha256() const;  // A renewal that keeps the key keeps this.
 
     std::string pem() const;
     X509* native() const { return certificate_.get(); }

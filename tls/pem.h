@@ -14,19 +14,17 @@ namespace gavel::tls {
 inline constexpr std::size_t pem_bytes_max = 1 << 20;
 
 // The content between a BEGIN line and its END line (RFC 7468).
-// An example is "CERTIFICATE".
 struct PemBlock {
-    std::string label{};
-    std::string der{};  // This is empty if the block is encrypted.
+    std::string label{};  // An example is "CERTIFICATE".
+    std::string der{};
     std::size_t line{};
     bool is_encrypted{};
 
     bool is_key() const { return label.ends_with("PRIVATE KEY"); }
 };
 
-// Reads the blocks of a PEM text. It accepts what pasting and concatenating produce: indentation,
-// any line endings or none, and byte-order marks or comments between blocks. OpenSSL's reader would
-// skip such blocks silently.
+// Reads the blocks of a PEM text, and ignores other text between them. It fails unless every block
+// can be read.
 //
 // An error completes a sentence that begins with the file's name. It never quotes the text, which
 // may be a private key.
@@ -34,9 +32,7 @@ Result<std::vector<PemBlock>, ConfigError> read_pem(std::string_view text);
 
 bool holds_pem(std::string_view bytes);
 
-// Decodes a file that was saved in UTF-8 or UTF-16. Errors have the form of read_pem().
+// Returns the text of a file, which must be UTF-8. Errors have the form of read_pem().
 Result<std::string, ConfigError> pem_text_of(std::string_view bytes);
-
-std::string write_pem(std::string_view label, std::string_view der);
 
 }  // namespace gavel::tls

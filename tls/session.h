@@ -12,11 +12,22 @@
 #include <string>
 #include <string_view>
 
-#include "tls/context.h"
 #include "tls/keyring.h"
-#include "tls/socket_bio.h"
 
 namespace gavel::tls {
+
+// A non-blocking socket as an OpenSSL BIO. OpenSSL's own socket BIO would block and raise SIGPIPE.
+struct SocketBio {
+    int descriptor{};
+    int error{};  // This is the errno that ended the connection.
+    // Without this limit, OpenSSL would keep the thread busy for as long as empty records arrive.
+    unsigned reads_left{};
+    bool has_ended{};    // The peer has closed its side.
+    bool was_drained{};  // The last read did not fill its buffer.
+
+    // The result refers to this object, which must outlive it.
+    BIO* make();
+};
 
 inline constexpr std::size_t record_bytes_max = 16 << 10;
 // Session::failure_reason() returns this if the peer has sent plaintext.

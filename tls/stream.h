@@ -24,7 +24,7 @@ namespace gavel::tls {
 template <class Socket>
 class Stream {
 public:
-    using executor_type = typename Socket::executor_type;
+    using executor_type = Socket::executor_type;
     using error_code = boost::system::error_code;
 
     explicit Stream(Socket socket) : socket_(std::move(socket)) {}

@@ -1,5 +1,7 @@
 #include "tls/token.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
 #include <fcntl.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -7,16 +9,16 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <boost/algorithm/hex.hpp>
 #include <cctype>
 #include <cerrno>
-#include <memory>
 #include <system_error>
 #include <utility>
 
 #include "base/descriptor.h"
 #include "base/hex.h"
 #include "base/invariant.h"
-#include "tls/text_encoding.h"
+#include "base/utf8.h"
 
 namespace gavel::tls {
 namespace {
@@ -31,15 +33,18 @@ constexpr std::size_t secret_digits_max = 128;
 // longer than the hash.
 std::array<char, 32> sha256_of_secret(std::string_view secret) {
     static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-    thread_local const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(),
-                                                                                  EVP_MD_CTX_free);
     std::array<char, 32> digest{};
     auto* into = reinterpret_cast<unsigned char*>(digest.data());
-    invariant(EVP_DigestInit_ex2(context.get(), algorithm, nullptr) == 1 &&
-                  EVP_DigestUpdate(context.get(), secret.data(), secret.size()) == 1 &&
-                  EVP_DigestFinal_ex(context.get(), into, nullptr) == 1,
+    invariant(EVP_Digest(secret.data(), secret.size(), into, nullptr, algorithm, nullptr) == 1,
               "OpenSSL computes SHA-256");
     return digest;
+}
+
+std::uint64_t secure_random_number() {
+    std::uint64_t number = 0;
+    invariant(RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof number) == 1,
+              "the system gives random numbers");
+    return number;
 }
 
 // Reads a text in which any character may be percent-encoded.
@@ -81,48 +86,50 @@ private:
 }  // namespace
 
 bool constant_time_equal(std::string_view one, std::string_view other) {
-    if (one.size() != other.size()) return false;
-    constexpr std::size_t block = 16;  // OpenSSL compares all other lengths byte by byte.
-    if (one.size() < block) return CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
-    int differences = 0;
-    for (std::size_t at = 0; at < one.size(); at += block) {
-        const std::size_t from = std::min(at, one.size() - block);
-        differences |= CRYPTO_memcmp(&one[from], &other[from], block);
-    }
-    return differences == 0;
+    return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
 }
 
 bool TokenDigest::has_digest(std::string_view other) const {
     return constant_time_equal(digest_text(), other);
 }
 
-std::string make_token() {
-    std::array<std::uint64_t, 4> numbers{};
-    invariant(RAND_bytes(reinterpret_cast<unsigned char*>(numbers.data()), sizeof numbers) == 1,
-              "the system gives random numbers");
-    return std::string(token_prefix) + hex(numbers[0]) + '_' + hex(numbers[1]) + hex(numbers[2]) +
-           hex(numbers[3]);
+std::string to_string(const TokenDigest& digest) {
+    return hex(digest.id) + ':' +
+           absl::BytesToHexString({digest.digest.data(), digest.digest.size()});
 }
 
-std::uint64_t make_token_id() {
-    std::uint64_t id = 0;
-    invariant(RAND_bytes(reinterpret_cast<unsigned char*>(&id), sizeof id) == 1,
-              "the system gives random numbers");
-    return id;
+std::optional<TokenDigest> parse_token_digest(std::string_view text) {
+    TokenDigest parsed;
+    if (text.size() != id_digits + 1 + 2 * parsed.digest.size() || text[id_digits] != ':')
+        return std::nullopt;
+    const std::string_view id = text.substr(0, id_digits);
+    const std::string_view digest = text.substr(id_digits + 1);
+    if (!is_lower_hex(id) || !is_lower_hex(digest)) return std::nullopt;
+    parsed.id = parse_hex(id).value_or(0);
+    boost::algorithm::unhex(digest.begin(), digest.end(), parsed.digest.data());
+    return parsed;
 }
+
+std::string make_token() {
+    std::string token = std::string(token_prefix) + hex(make_token_id()) + '_';
+    for (int part = 0; part < 3; ++part) token += hex(secure_random_number());
+    return token;
+}
+
+std::uint64_t make_token_id() { return secure_random_number(); }
 
 // The JWT must be the message and not the key. HMAC replaces a long key with its SHA-256, which the
 // cluster stores, so a backup would reveal the secret.
 std::string derive_token(std::uint64_t id, std::string_view jwt) {
     constexpr std::size_t secret_bytes = 24;
-    std::string token = std::string(token_prefix) + hex(id) + '_';
+    const std::string token = std::string(token_prefix) + hex(id) + '_';
     std::array<unsigned char, 32> mac{};
     invariant(EVP_Q_mac(nullptr, "HMAC", nullptr, "SHA256", nullptr, token.data(), token.size(),
                         reinterpret_cast<const unsigned char*>(jwt.data()), jwt.size(), mac.data(),
                         mac.size(), nullptr) != nullptr,
               "OpenSSL computes HMAC-SHA-256");
-    for (std::size_t at = 0; at < secret_bytes; ++at) token += hex(mac[at], 2);
-    return token;
+    return token +
+           absl::BytesToHexString({reinterpret_cast<const char*>(mac.data()), secret_bytes});
 }
 
 std::string digest_jwt(std::string_view jwt) {
@@ -156,11 +163,10 @@ Result<std::string, ConfigError> read_token(int file, const std::string& source,
         if (filled == bytes.size()) return ConfigError{source + " is too long to be a token"};
     } while (count > 0 && !is_one_line);
 
-    std::string text = as_utf8(std::string_view(bytes).substr(0, filled)).value_or("?");
-    constexpr std::string_view blanks = " \t\r\n";
-    text.erase(text.find_last_not_of(blanks) + 1).erase(0, text.find_first_not_of(blanks));
+    const auto saved = as_utf8(std::string_view(bytes).substr(0, filled));
+    if (!saved) return ConfigError{source + ' ' + not_utf8_text};
+    std::string text = absl::AsciiStrToLower(absl::StripAsciiWhitespace(*saved));
     if (text.empty()) return ConfigError{source + " is empty"};
-    for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     if (!digest_token(text))
         return ConfigError{source + " must contain exactly one token of the form gavel_ID_SECRET"};
     return {boost::system::in_place_value, std::move(text)};

@@ -23,6 +23,10 @@ struct TokenDigest {
     bool has_digest(std::string_view other) const;
 };
 
+// The text form is the ID and the digest in hexadecimal, separated by a colon.
+std::string to_string(const TokenDigest& digest);
+std::optional<TokenDigest> parse_token_digest(std::string_view text);
+
 // The duration of the comparison depends only on the lengths.
 bool constant_time_equal(std::string_view one, std::string_view other);
 
@@ -37,7 +41,7 @@ std::string digest_jwt(std::string_view jwt);
 // Returns nothing if the text is not a token.
 std::optional<TokenDigest> digest_token(std::string_view token);
 
-// Reads a file that contains exactly one token, in UTF-8 or UTF-16. An error names the option and
+// Reads a file that contains exactly one token, in UTF-8. An error names the option and
 // the file, and never shows the content.
 Result<std::string, ConfigError> read_token_file(const std::string& option,
                                                  const std::string& path);

@@ -1,13 +1,17 @@
 #include "tls/trust_store.h"
 
+#include <openssl/x509.h>
+#include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "tls/owned.h"
+#include "tls/pem.h"
 
 namespace gavel::tls {
 namespace {
@@ -82,7 +86,68 @@ Chain with_related_authorities(Chain path, const std::vector<Certificate>& known
     return path;
 }
 
+Result<Chain, ChainError> verify_member(const TrustStore& members, const TrustStore& clients,
+                                        const Chain& chain, TrustStore::DateCheck dates) {
+    auto path = members.verify(chain, dates, &clients);
+    if (!path || !members.rules().names.empty()) return path;
+    if (std::ranges::find_first_of(*path, clients.authorities(), &Certificate::has_key_of) !=
+        path->end()) {
+        return ChainError{X509_V_ERR_CERT_REJECTED, "is issued by a client CA"};
+    }
+    return path;
+}
+
 }  // namespace
+
+RevocationList::RevocationList(X509_CRL* adopted) : list_(adopted, X509_CRL_free) {}
+
+Result<std::vector<RevocationList>, ConfigError> RevocationList::read_all(std::string_view pem) {
+    const auto blocks = read_pem(pem);
+    if (!blocks) return blocks.error();
+    std::vector<RevocationList> all;
+    for (const PemBlock& block : *blocks) {
+        if (!block.label.ends_with("CRL")) continue;
+        const RevocationList read(from_der(block.der, d2i_X509_CRL, X509_CRL_free));
+        const ASN1_TIME* next_update =
+            read.list_ ? X509_CRL_get0_nextUpdate(read.list_.get()) : nullptr;
+        if (!read.list_ || (next_update != nullptr && ASN1_TIME_check(next_update) != 1)) {
+            return ConfigError{"has a corrupt revocation list at line " +
+                               std::to_string(block.line)};
+        }
+        all.push_back(read);
+    }
+    return all;
+}
+
+bool RevocationList::contains(const Certificate& certificate) const {
+    X509_REVOKED* entry = nullptr;
+    return X509_CRL_get0_by_cert(list_.get(), &entry, certificate.native()) == 1;
+}
+
+bool RevocationList::has_issuer_name_of(const Certificate& authority) const {
+    return X509_NAME_cmp(X509_CRL_get_issuer(list_.get()),
+                         X509_get_subject_name(authority.native())) == 0;
+}
+
+bool RevocationList::is_signed_by(const Certificate& authority) const {
+    EVP_PKEY* key = X509_get0_pubkey(authority.native());
+    return key != nullptr && X509_CRL_verify(list_.get(), key) == 1;
+}
+
+bool RevocationList::is_signed_by_any(const std::vector<Certificate>& authorities) const {
+    return std::ranges::any_of(authorities, [this](const Certificate& each) {
+        return has_issuer_name_of(each) && is_signed_by(each);
+    });
+}
+
+bool RevocationList::operator==(const RevocationList& other) const {
+    return X509_CRL_match(list_.get(), other.list_.get()) == 0;
+}
+
+std::optional<Date> RevocationList::next_update() const {
+    const ASN1_TIME* time = X509_CRL_get0_nextUpdate(list_.get());
+    return time == nullptr ? std::nullopt : std::optional(date_of(time));
+}
 
 ChainError revoked() { return {X509_V_ERR_CERT_REVOKED, "is revoked"}; }
 
@@ -160,12 +225,7 @@ Result<Chain, ChainError> TrustStore::find_path_in(X509_STORE* store, const Chai
         return chain_error_of(X509_STORE_CTX_get_error(context.get()),
                               X509_STORE_CTX_get_error_depth(context.get()));
     }
-    const auto* found = X509_STORE_CTX_get0_chain(context.get());
-    Chain path;
-    for (int at = 0; at < sk_X509_num(found); ++at) {
-        path.push_back(Certificate::share(sk_X509_value(found, at)));
-    }
-    return path;
+    return Certificate::share_all(X509_STORE_CTX_get0_chain(context.get()));
 }
 
 // OpenSSL's own check would reject every certificate if a list is overdue, or if a CA has none.
@@ -184,6 +244,18 @@ bool TrustStore::revokes(const Chain& path, const std::vector<Certificate>& know
         return std::ranges::any_of(lists_,
                                    [&](const auto& list) { return is_revoked_by(list, each); });
     });
+}
+
+Result<Chain, ChainError> verify_at_port(const TrustStore& own, const TrustStore* other_port,
+                                         const Chain& chain, TrustStore::DateCheck dates) {
+    if (other_port == nullptr) return own.verify(chain, dates);
+    if (own.rules().party == Party::member) return verify_member(own, *other_port, chain, dates);
+    auto as_client = own.verify(chain, dates, other_port);
+    if (as_client || as_client.error().code == X509_V_ERR_CERT_REVOKED) return as_client;
+    const TrustStore& members = *other_port;
+    auto as_member = verify_member(members, own, chain, dates);
+    const bool lacks_client_ca = as_client.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT;
+    return as_member || lacks_client_ca ? as_member : as_client;
 }
 
 }  // namespace gavel::tls

@@ -5,14 +5,38 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
 #include "tls/certificate.h"
-#include "tls/revocation_list.h"
 
 namespace gavel::tls {
+
+// The certificates that a CA has revoked (RFC 5280, section 5). Copies share the list.
+class RevocationList {
+public:
+    // Returns all lists of a PEM text, which may have none. Errors have the form of read_pem().
+    static Result<std::vector<RevocationList>, ConfigError> read_all(std::string_view pem);
+
+    bool contains(const Certificate& certificate) const;
+    // Compares only the issuer's name, which an old and a new CA may share.
+    bool has_issuer_name_of(const Certificate& authority) const;
+    bool is_signed_by(const Certificate& authority) const;
+    bool is_signed_by_any(const std::vector<Certificate>& authorities) const;
+    bool operator==(const RevocationList& other) const;
+    // Returns the date by which the CA has promised the next list.
+    std::optional<Date> next_update() const;
+
+    std::string origin{};  // This names the list's file in messages.
+
+private:
+    explicit RevocationList(X509_CRL* adopted);
+
+    std::shared_ptr<X509_CRL> list_;
+};
 
 // A certificate, followed by the certificates that lead to its CA.
 using Chain = std::vector<Certificate>;
@@ -71,5 +95,11 @@ private:
     // a new CA often share their name.
     std::vector<std::shared_ptr<X509_STORE>> stores_{};
 };
+
+// Verifies a chain at one port of a member. `other_port` is the trust store of the member's other
+// port, or null. A member's certificate is accepted at the client port, a client CA cannot issue a
+// member's certificate, and a revocation at either port applies to both.
+Result<Chain, ChainError> verify_at_port(const TrustStore& own, const TrustStore* other_port,
+                                         const Chain& chain, TrustStore::DateCheck dates);
 
 }  // namespace gavel::tls

@@ -1,14 +1,60 @@
 #include "api/access/audit.h"
 
-#include "api/access/proxies.h"
-#include "api/access/rate_limiter.h"
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+
+#include "api/access/limits.h"
 #include "api/consul/handlers.h"
-#include "api/consul/request.h"
+#include "api/consul/messages.h"
+#include "api/numbers.h"
 #include "api/resources/resources.h"
 #include "api/route.h"
+#include "api/text.h"
 #include "base/hex.h"
 
 namespace gavel::api {
+namespace {
+
+// An IPv4 address is stored as an IPv4-mapped IPv6 address (RFC 4291, section 2.5.5.2).
+struct AddressRange {
+    std::array<unsigned char, 16> bytes{};
+    std::size_t bits = 128;
+
+    bool contains(const AddressRange& candidate) const {
+        for (std::size_t bit = 0; bit < bits; ++bit) {
+            if (((bytes[bit / 8] ^ candidate.bytes[bit / 8]) & (0x80U >> bit % 8)) != 0)
+                return false;
+        }
+        return true;
+    }
+};
+
+std::optional<AddressRange> parse_address_range(std::string_view text) {
+    const std::size_t slash = text.find('/');
+    const std::string host(text.substr(0, slash));
+    AddressRange range;
+    const bool is_v4 = ::inet_pton(AF_INET, host.c_str(), &range.bytes[12]) == 1;
+    if (is_v4) range.bytes[10] = range.bytes[11] = 0xFF;
+    if (!is_v4 && ::inet_pton(AF_INET6, host.c_str(), range.bytes.data()) != 1) return std::nullopt;
+    if (slash == std::string_view::npos) return range;
+    const auto bits = parse_number(text.substr(slash + 1));
+    if (!bits || *bits > (is_v4 ? 32 : 128)) return std::nullopt;
+    range.bits = *bits + (is_v4 ? 96 : 0);
+    return range;
+}
+
+bool is_trusted_proxy(std::span<const std::string> proxies, std::string_view address) {
+    const auto candidate = parse_address_range(address);
+    return candidate && std::ranges::any_of(proxies, [&](const std::string& listed) {
+               const auto range = parse_address_range(listed);
+               return range && range->contains(*candidate);
+           });
+}
+
+}  // namespace
 
 std::string_view audit_event_of(const Call& call) {
     if (call.auth.route == nullptr) return {};
@@ -34,9 +80,9 @@ bool is_keep_alive(const Route& route) {
 }
 
 bool is_forced_release(const Call& call) {
-    if (call.auth.route->handle != release_lock) return false;
-    const auto force = call.parameters.permission("force");
-    return force && *force;
+    const auto handler = call.auth.route->handle;
+    if (handler != release_lock && handler != end_session) return false;
+    return RequestReader(call).permission("force");
 }
 
 std::string audit_subject_of(const statemachine::Permissions& needs) {
@@ -130,7 +176,7 @@ void ConnectionAuditor::audit(const Call& call, std::string_view event, unsigned
     const bool is_first_operator =
         !auth.is_enforced && auth.credentials.transport.is_socket_operator;
     const std::string_view identity = auth.principal.rights == nullptr ? std::string_view()
-                                      : is_first_operator              ? statemachine::socket_name
+                                      : is_first_operator ? statemachine::socket_name
                                                           : auth.principal.rights->identity().name;
     const std::string target =
         call.speaks_consul ? consul::redact_token(call.request.target) : call.request.target;
@@ -153,6 +199,20 @@ void ConnectionAuditor::audit(const Call& call, std::string_view event, unsigned
         record.subject = auth.signed_in->subject;
     }
     write(record);
+}
+
+bool is_address_range(std::string_view text) { return parse_address_range(text).has_value(); }
+
+std::string forwarded_client(std::span<const std::string> proxies, std::string peer,
+                             std::string_view forwarded_for) {
+    while (!forwarded_for.empty() && is_trusted_proxy(proxies, peer)) {
+        const std::size_t comma = forwarded_for.rfind(',');
+        const std::string_view last = trimmed(forwarded_for.substr(comma + 1), " ");
+        forwarded_for = forwarded_for.substr(0, comma == std::string_view::npos ? 0 : comma);
+        if (last.contains('/') || !parse_address_range(last)) break;
+        peer = last;
+    }
+    return peer;
 }
 
 }  // namespace gavel::api

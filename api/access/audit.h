@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,5 +46,15 @@ private:
     std::string anonymous_address_;
     std::chrono::steady_clock::time_point recorded_at_{};
 };
+
+// These functions find a client's address behind trusted proxies. No right depends on an address.
+
+// Accepts an IP address, or a range such as 10.0.0.0/24.
+bool is_address_range(std::string_view text);
+
+// Returns the address that the outermost trusted proxy added to X-Forwarded-For. The client may
+// have forged all entries before it.
+std::string forwarded_client(std::span<const std::string> proxies, std::string peer,
+                             std::string_view forwarded_for);
 
 }  // namespace gavel::api

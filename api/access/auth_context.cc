@@ -1,7 +1,6 @@
 #include "api/access/auth_context.h"
 
 #include <algorithm>
-#include <limits>
 #include <string_view>
 
 #include "api/server/door.h"
@@ -56,21 +55,6 @@ TransportCredentials usable_transport_credentials(const Request& request,
     return transport.certificate != nullptr && is_plain_page ? TransportCredentials{} : transport;
 }
 
-std::optional<Problem> check_rights(const statemachine::Ptr<statemachine::Rights>& rights,
-                                    statemachine::Revision history_floor, const AuthContext& auth) {
-    using statemachine::Denied;
-    if (rights == nullptr) return problem_of(Denied{Denied::Why::unproved}, {});
-    if (const auto denied = rights->denial(auth.needs, history_floor)) {
-        return problem_of(*denied, rights->identity().name);
-    }
-    if (auth.keeps_filter && rights != auth.filter_rights && !auth.keeps_filter(*rights)) {
-        return Problem{ProblemCode::rights_changed,
-                       "the caller's permissions on the watched keys or locks have changed; start "
-                       "the watch again"};
-    }
-    return std::nullopt;
-}
-
 }  // namespace
 
 Credentials credentials_of(const Request& request, const TransportCredentials& transport) {
@@ -104,7 +88,9 @@ Principal identify(const statemachine::AccessState& access_state, const Credenti
             credentials.token->has_digest(known->second->digest)) {
             caller = {.by = statemachine::Caller::By::token, .token = known->first};
             if (known->second->origin) sign_in_token = known->second;
-        } else if (access_state.is_narrowed()) {
+        } else if (credentials.token || access_state.is_narrowed()) {
+            // Only a field that is meant for a proxy or for Consul is ever ignored. As "anonymous",
+            // a revoked token could have more rights than it had before.
             return {};
         }
     }
@@ -155,19 +141,30 @@ bool AuthContext::has_reserve() const {
     return is_enforced && principal.rights != nullptr && principal.rights->is_operator();
 }
 
+std::optional<Problem> check_rights(const statemachine::Ptr<statemachine::Rights>& rights,
+                                    const AuthContext& auth) {
+    using statemachine::Denied;
+    if (rights == nullptr) return problem_of(Denied{Denied::Why::unproved}, {});
+    if (const auto denied = rights->denial(auth.needs)) {
+        return problem_of(*denied, rights->identity().name);
+    }
+    if (auth.keeps_filter && rights != auth.filter_rights && !auth.keeps_filter(*rights)) {
+        return Problem{ProblemCode::rights_changed,
+                       "the caller's permissions on the watched keys or locks have changed; start "
+                       "the watch again"};
+    }
+    return std::nullopt;
+}
+
 std::optional<Problem> check_access(
-    const statemachine::Ptr<statemachine::AccessState>& access_state,
-    statemachine::Revision history_floor, const AuthContext& auth) {
+    const statemachine::Ptr<statemachine::AccessState>& access_state, const AuthContext& auth) {
     if (!access_state->is_on()) return std::nullopt;
-    if (auth.is_identified_by(access_state))
-        return check_rights(auth.principal.rights, history_floor, auth);
-    return check_rights(identify(*access_state, auth.credentials).rights, history_floor, auth);
+    if (auth.is_identified_by(access_state)) return check_rights(auth.principal.rights, auth);
+    return check_rights(identify(*access_state, auth.credentials).rights, auth);
 }
 
 statemachine::Ptr<statemachine::AccessState> authorising_state(const AuthContext& auth) {
-    constexpr auto highest_floor = std::numeric_limits<statemachine::Revision>::max();
-    if (!auth.is_enforced || check_rights(auth.principal.rights, highest_floor, auth))
-        return nullptr;
+    if (!auth.is_enforced || check_rights(auth.principal.rights, auth)) return nullptr;
     return auth.access_state.lock();
 }
 

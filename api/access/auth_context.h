@@ -78,7 +78,7 @@ struct AuthContext {
     bool is_enforced{};    // This is true if access control was enabled.
     bool has_refreshed{};  // This is true once AuthRefresh has run, with or without success.
     // This is the latest access state that allowed the request.
-    statemachine::Ptr<statemachine::AccessState> authorised_by{};
+    std::weak_ptr<const statemachine::AccessState> authorised_by{};
     bool is_authorised{};  // The caller has the required rights.
     bool exceeds_rate{};   // The caller may still release what it holds.
     bool is_partial{};     // The caller's rights cover only part of the request.
@@ -90,9 +90,14 @@ struct AuthContext {
     std::string subject{};        // This becomes AuditRecord::subject.
     std::string denial_reason{};  // This is set if the request was denied because of its caller.
     std::optional<SignedIn> signed_in{};  // A successful sign-in sets this for the audit log.
+    std::optional<tls::TokenDigest> renewed_token{};  // A sign-in presented this beside its JWT.
 
     bool is_identified_by(const statemachine::Ptr<statemachine::AccessState>& other) const {
         return !access_state.owner_before(other) && !other.owner_before(access_state);
+    }
+    // Returns the ID of the token that the request presents.
+    std::optional<statemachine::TokenId> token_id() const {
+        return credentials.token ? std::optional(credentials.token->id) : std::nullopt;
     }
     // The command that enables access control uses this, because the access state identifies no
     // callers before it.
@@ -105,12 +110,13 @@ struct AuthContext {
     bool has_reserve() const;
 };
 
+// Returns the error if these rights, which may be null, do not cover the request.
+std::optional<Problem> check_rights(const statemachine::Ptr<statemachine::Rights>& rights,
+                                    const AuthContext& auth);
 // Returns the error if the access state denies the request. Any thread may call this.
 std::optional<Problem> check_access(
-    const statemachine::Ptr<statemachine::AccessState>& access_state,
-    statemachine::Revision history_floor, const AuthContext& auth);
-// Returns an access state that allows the request for every history floor, or null if none is
-// known.
+    const statemachine::Ptr<statemachine::AccessState>& access_state, const AuthContext& auth);
+// Returns an access state that allows the request, or null if none is known.
 statemachine::Ptr<statemachine::AccessState> authorising_state(const AuthContext& auth);
 // Returns the caller's rights in that state. The request must have passed check_access().
 statemachine::Ptr<statemachine::Rights> rights_in(const statemachine::Machine& state,

@@ -1,29 +1,25 @@
 #include "api/access/authorisation.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
+#include <memory>
 #include <utility>
+#include <variant>
 
 #include "api/access/audit.h"
-#include "api/access/auth_refresh.h"
-#include "api/access/rate_limiter.h"
-#include "api/access/request_slots.h"
+#include "api/access/limits.h"
+#include "api/call.h"
 #include "api/resources/resources.h"
 #include "api/route.h"
-#include "statemachine/access/required_permissions.h"
+#include "statemachine/rules/rules.h"
 
 namespace gavel::api {
 namespace {
 
-// Checks the rights that were last looked up. The access state does not know how far back watches
-// can resume, so the query or the command authorises access to history.
+// Checks the rights that were last looked up.
 std::optional<Problem> precheck_rights(const AuthContext& auth) {
-    using statemachine::Denied;
-    if (!auth.is_enforced) return std::nullopt;
-    if (auth.principal.rights == nullptr) return problem_of(Denied{Denied::Why::unproved}, {});
-    const auto denied = auth.principal.rights->denial(auth.needs, 0);
-    if (!denied) return std::nullopt;
-    return problem_of(*denied, auth.principal.rights->identity().name);
+    return auth.is_enforced ? check_rights(auth.principal.rights, auth) : std::nullopt;
 }
 
 void refresh_caller(const CallPtr& call, std::function<void(bool is_confirmed)> then) {
@@ -36,12 +32,11 @@ void refresh_caller(const CallPtr& call, std::function<void(bool is_confirmed)> 
                                   });
 }
 
-// Until the anonymous identity is first restricted, an unknown token counts as anonymous, and that
-// identity would own whatever the request creates.
+// A member that has not yet learnt that access control is enabled ignores tokens, so "anonymous"
+// would own whatever the request creates.
 bool has_unknown_token(const Call& call) {
     return call.auth.credentials.token &&
-           call.auth.principal.caller.by != statemachine::Caller::By::token &&
-           call.services.gateway.level() >= statemachine::access_level;
+           call.auth.principal.caller.by != statemachine::Caller::By::token;
 }
 
 void record_token_use(Call& call) {
@@ -119,6 +114,7 @@ void run_if_auditable(const CallPtr& call, const Route& route, RouteRunner run) 
 // A client that signs in may still send its expired token. The header is removed as well, because
 // the connection's next request reuses these credentials if its header is the same.
 void discard_credentials(Call& call) {
+    call.auth.renewed_token = call.auth.credentials.token;
     std::erase_if(call.request.headers,
                   [](const Header& field) { return field.name == "authorization"; });
     call.auth.credentials = {};
@@ -150,8 +146,7 @@ bool add_route_needs(Call& call, const Route& route) {
     const RouteRight& right = route.right;
     if (right.mode == Mode::open) {
         // A verbose probe reveals details of the cluster.
-        const auto verbose = call.parameters.flag("verbose");
-        if (!verbose || !*verbose) return false;
+        if (!RequestReader(call).flag("verbose")) return false;
         call.auth.needs.push_back(
             {Permission::Kind::name, Realm::members, statemachine::verb::read});
     } else if (right.mode == Mode::needs || right.mode == Mode::confirmed) {
@@ -167,6 +162,35 @@ bool is_release(const statemachine::Command& command) {
     const auto* release = std::get_if<statemachine::ReleaseLock>(&command);
     return release != nullptr ? !release->force
                               : std::holds_alternative<statemachine::EndSession>(command);
+}
+
+// Returns whether the caller's certificate now proves another identity, or none. A request that
+// began anonymously continues, whichever identity its certificate has gained.
+bool has_lost_its_certificate(const Call& call) {
+    const Principal& who = call.auth.principal;
+    return who.caller.by == statemachine::Caller::By::certificate &&
+           who.rights->id() != statemachine::anonymous_id &&
+           call.services.gateway.access()->rights_of(who.caller)->id() != who.rights->id();
+}
+
+std::optional<Problem> denial_of_outcome(Call& call, const core::Executed& executed) {
+    const auto& outcome = executed.outcome;
+    if (const auto* denied = std::get_if<statemachine::Denied>(&outcome))
+        return problem_of(call, *denied);
+    // A lock wait that loses its permission ends with the same outcome as one that times out.
+    const bool may_have_waited = std::holds_alternative<statemachine::LockHeld>(outcome) ||
+                                 std::holds_alternative<statemachine::SessionNotFound>(outcome);
+    if (may_have_waited && has_lost_its_certificate(call))
+        return problem_of(call, {.why = statemachine::Denied::Why::unproved});
+    // The command that found a repeat may have needed fewer permissions than the request does.
+    if (executed.repeated || may_have_waited) return recheck_access(call);
+    if (!call.auth.is_enforced || !std::holds_alternative<statemachine::LockGranted>(outcome))
+        return std::nullopt;
+    // A retry with another access token may have kept the wait alive. The caller is checked as it
+    // was submitted, because the lock is granted to that caller.
+    const auto rights = call.services.gateway.access()->rights_of(call.auth.principal.caller);
+    if (rights != nullptr && !rights->denial(call.auth.needs)) return std::nullopt;
+    return recheck_access(call);
 }
 
 }  // namespace
@@ -223,7 +247,7 @@ void admit_request(const CallPtr& call, const Route& route, RouteRunner run) {
         if (const auto remaining = precheck_rights(call->auth))
             return deny_request(call, *remaining);
         if (must_be_confirmed && !is_confirmed) {
-            return respond(call, to_problem(core::Failure{core::Failure::Kind::no_leader}, false));
+            return respond_to_failure(call, {core::Failure::Kind::no_leader});
         }
         run_within_limits(call, route, run);
     });
@@ -276,16 +300,46 @@ void recheck_command(const CallPtr& call, const statemachine::Command& command,
 }
 
 std::optional<Problem> recheck_access(Call& call) {
-    auto access_state = call.services.gateway.access();
-    if (access_state == call.auth.authorised_by) return std::nullopt;
-    auto problem = check_access(access_state, 0, call.auth);
-    if (!problem) call.auth.authorised_by = std::move(access_state);
+    const auto access_state = call.services.gateway.access();
+    if (access_state == call.auth.authorised_by.lock()) return std::nullopt;
+    auto problem = check_access(access_state, call.auth);
+    if (!problem) call.auth.authorised_by = access_state;
     return problem;
 }
 
 Problem problem_of(const Call& call, const statemachine::Denied& denied) {
     const auto& rights = call.auth.principal.rights;
     return problem_of(denied, rights != nullptr ? rights->identity().name : std::string());
+}
+
+void AuthRefresh::refresh(core::Gateway& gateway, Mailbox& mailbox, Callback callback) {
+    if (gateway.leader() == 0) return callback(false);
+    waiting_.push_back(std::move(callback));
+    if (!is_reading_) start_read(gateway, mailbox);
+}
+
+void AuthRefresh::start_read(core::Gateway& gateway, Mailbox& mailbox) {
+    is_reading_ = true;
+    const auto batch = std::make_shared<std::vector<Callback>>(std::exchange(waiting_, {}));
+    const auto done = [this, &gateway, &mailbox, batch](const statemachine::Machine* state,
+                                                        std::optional<core::Failure>) {
+        mailbox.post([this, &gateway, &mailbox, batch, is_confirmed = state != nullptr] {
+            for (const Callback& callback : std::exchange(*batch, {})) callback(is_confirmed);
+            is_reading_ = false;
+            if (!waiting_.empty()) start_read(gateway, mailbox);
+        });
+    };
+    gateway.read({.timeout = std::chrono::seconds(1)}, done);
+}
+
+std::optional<Problem> reauthorise(Call& call, const core::Executed& executed) {
+    if (auto denial = denial_of_outcome(call, executed)) return denial;
+    const auto* reached = std::get_if<statemachine::LimitReached>(&executed.outcome);
+    using What = statemachine::LimitReached::What;
+    if (reached != nullptr && reached->what >= What::own_sessions &&
+        reached->what <= What::own_tokens)
+        call.auth.denial_reason = to_problem(executed.outcome).detail;
+    return std::nullopt;
 }
 
 }  // namespace gavel::api

@@ -3,8 +3,10 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "api/call.h"
+#include "api/problem.h"
 
 // These functions authenticate and authorise requests on the HTTP thread. They check against this
 // member's copy of the access state, so that forbidden writes do not fill the log. The binding
@@ -35,10 +37,33 @@ bool precheck_command(Call& call, const statemachine::Command& command);
 // request or calls `then`.
 void recheck_command(const CallPtr& call, const statemachine::Command& command,
                      std::function<void(const CallPtr&)> then);
+// Runs once the command has an outcome. Returns the problem to respond with if the command was
+// denied, or if the caller may no longer see the outcome. It also records an exceeded limit of the
+// caller's identity for the audit log.
+std::optional<Problem> reauthorise(Call& call, const core::Executed& executed);
 
 // Checks the call against the current access state. A handler that responds long after its query
 // needs this.
 std::optional<Problem> recheck_access(Call& call);
 Problem problem_of(const Call& call, const statemachine::Denied& denied);
+
+// Catches up with the leader before a request is denied, because a lagging member may not know a
+// new token or right. Requests share one linearizable read at a time, which bounds the load that
+// invalid tokens cause. Each HTTP thread owns one.
+class AuthRefresh {
+public:
+    // The argument is false if no leader confirmed the read in time. The local state must then
+    // suffice.
+    using Callback = std::function<void(bool is_confirmed)>;
+
+    void refresh(core::Gateway& gateway, Mailbox& mailbox, Callback callback);
+
+private:
+    void start_read(core::Gateway& gateway, Mailbox& mailbox);
+
+    // These wait for the next read, because the current one started before they arrived.
+    std::vector<Callback> waiting_;
+    bool is_reading_{};
+};
 
 }  // namespace gavel::api

@@ -17,6 +17,10 @@ Problem with_detail(const Problem& problem, std::string detail, std::string memb
 
 }  // namespace
 
+statemachine::Ptr<statemachine::Rights> current_rights(const Call& call) {
+    return identify(*call.services.gateway.access(), call.auth.credentials).rights;
+}
+
 Problem redact(const Call& call, const statemachine::Outcome& outcome, Problem problem) {
     using namespace statemachine;  // NOLINT(google-build-using-namespace)
     const auto access_state = call.services.gateway.access();
@@ -70,7 +74,7 @@ Problem redact(const Call& call, const statemachine::Outcome& outcome, Problem p
 
 bool may_see_schema_of(const Call& call, std::string_view key) {
     using namespace statemachine;  // NOLINT(google-build-using-namespace)
-    const auto rights = identify(*call.services.gateway.access(), call.auth.credentials).rights;
+    const auto rights = current_rights(call);
     return rights != nullptr && rights->allows(Realm::config, verb::read | verb::schema, key);
 }
 

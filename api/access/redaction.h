@@ -8,6 +8,10 @@
 // read them.
 namespace gavel::api {
 
+// Returns the caller's rights in this member's latest access state, or null if its token is
+// invalid.
+statemachine::Ptr<statemachine::Rights> current_rights(const Call& call);
+
 // Removes what the caller may not read from `problem`, which describes the whole outcome.
 Problem redact(const Call& call, const statemachine::Outcome& outcome, Problem problem);
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "api/call.h"
 #include "statemachine/access/records.h"
 
 namespace gavel::api::consul {
@@ -111,5 +112,9 @@ private:
     std::map<statemachine::IdentityId, Entries> by_owner_;
     std::atomic<Time> leader_seen_at_ = std::chrono::steady_clock::now();
 };
+
+// Returns the caller of an admitted request as the agent knows it. It first drops the registrations
+// of removed identities, so that no request sees them or is limited by them.
+Agent::Registrant prepare_registrant(const Call& call);
 
 }  // namespace gavel::api::consul

@@ -1,9 +1,11 @@
 #include "api/consul/blocking.h"
 
+#include <utility>
+
 #include "api/access/authorisation.h"
-#include "api/access/request_slots.h"
-#include "api/consul/large_read_limiter.h"
-#include "api/consul/responses.h"
+#include "api/access/limits.h"
+#include "api/cluster_contact.h"
+#include "api/consul/messages.h"
 #include "api/resources/resources.h"
 #include "api/watch/watch_hub.h"
 
@@ -37,9 +39,15 @@ public:
     void on_changes(const Matched&) override { requery(); }
     void on_passed_over() override { requery(); }
     void on_end() override { requery(); }
-    void on_tick(std::chrono::steady_clock::time_point) override {}
+    void on_tick(std::chrono::steady_clock::time_point) override {
+        if (!is_blocked_ || read_params_.is_stale || !call_->services.gateway.is_cut_off()) return;
+        const auto self = shared_from_this();
+        leave_hub();
+        respond(call_, cut_off());
+    }
+    std::optional<statemachine::TokenId> token() const override { return call_->auth.token_id(); }
     void on_access_changed() override {
-        if (recheck_access(*call_) || current_rights() != rights_) requery();
+        if (recheck_access(*call_) || current_rights(*call_) != rights_) requery();
     }
 
 private:
@@ -53,18 +61,17 @@ private:
     struct CallResources {
         RequestSlot wait_slot{};
         Timer deadline{};
-        LargeReadLimiter::Permit permit{};
+        PermitQueue::Permit permit{};
         Timer retry{};
     };
     struct Attempt {
         bool is_stale{};
         bool is_last{};
         bool is_large{};
-        LargeReadLimiter::Lane lane{};  // This applies only to a large read.
+        bool is_deferred{};  // This applies only to a large read.
         int failures{};
     };
     struct Observation {
-        bool lacks_level{};
         bool is_large{};
         statemachine::Revision index{};
         Responder responder{};  // This is unset if the read must block.
@@ -77,7 +84,7 @@ private:
     void run_query(Attempt attempt) {
         const auto self = shared_from_this();
         leave_hub();
-        rights_ = current_rights();
+        rights_ = current_rights(*call_);
         const core::ReadOptions options{.stale = attempt.is_stale,
                                         .timeout = call_->services.options.request_timeout,
                                         .large = attempt.is_large,
@@ -109,26 +116,23 @@ private:
             retry_interval, [self = shared_from_this(), attempt] { self->run_query(attempt); });
     }
 
-    statemachine::Ptr<statemachine::Rights> current_rights() const {
-        return identify(*call_->services.gateway.access(), call_->auth.credentials).rights;
-    }
-
-    void queue_large_read(bool is_last, LargeReadLimiter::Lane lane) {
+    void queue_large_read(bool is_last, bool is_deferred) {
         attention_ = nullptr;
-        call_->services.large_reads.acquire(
-            call_->services.mailbox, lane,
-            [self = shared_from_this(), is_last, lane](LargeReadLimiter::Permit permit) {
+        LargeReadLimiter& queues = call_->services.large_reads;
+        (is_deferred ? queues.deferred : queues.normal)
+            .acquire([self = shared_from_this(), is_last, is_deferred](PermitQueue::Permit permit) {
                 const auto resources = self->resources_.lock();
                 if (!resources || self->call_->is_gone()) return;
                 resources->permit = std::move(permit);
-                self->run_query(
-                    {.is_stale = true, .is_last = is_last, .is_large = true, .lane = lane});
+                self->run_query({.is_stale = true,
+                                 .is_last = is_last,
+                                 .is_large = true,
+                                 .is_deferred = is_deferred});
             });
     }
 
     // This runs on the core thread.
     Observation observe(const statemachine::Machine& state, const Attempt& attempt) const {
-        if (state.globals().level < statemachine::consul_level) return {.lacks_level = true};
         if (!attempt.is_large && query_.is_large && query_.is_large(state))
             return {.is_large = true};
         Indexes indexes = query_.indexes(state);
@@ -150,11 +154,7 @@ private:
                         statemachine::Revision applied) {
         const auto resources = resources_.lock();
         if (!resources || call_->is_gone()) return;
-        if (observation.lacks_level)
-            return respond(call_,
-                           to_problem(core::Failure{core::Failure::Kind::needs_level}, false));
-        if (observation.is_large)
-            return queue_large_read(attempt.is_last, LargeReadLimiter::Lane::normal);
+        if (observation.is_large) return queue_large_read(attempt.is_last, /*is_deferred=*/false);
         if (observation.responder) return send_result(attempt, observation);
         resources->permit = nullptr;
         WatchHub& hub = call_->services.hub;
@@ -172,14 +172,14 @@ private:
                            is_stale = read_params_.is_stale](Response response) {
             call->respond(with_index(std::move(response), index, leader_contact(*call, is_stale)));
         }};
-        if (attempt.is_large && attempt.lane == LargeReadLimiter::Lane::normal)
+        if (attempt.is_large && !attempt.is_deferred)
             sink.on_budget_exhausted = [self = shared_from_this()] { self->defer(); };
         observation.responder(call_, sink);
     }
 
     void defer() {
         if (const auto resources = resources_.lock()) resources->permit = nullptr;
-        queue_large_read(true, LargeReadLimiter::Lane::deferred);
+        queue_large_read(true, /*is_deferred=*/true);
     }
 
     Timer after(std::chrono::milliseconds delay, void (BlockingRead::*step)()) {

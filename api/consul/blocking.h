@@ -2,8 +2,9 @@
 
 #include <functional>
 
-#include "api/consul/request.h"
-#include "api/consul/responses.h"
+#include "api/call.h"
+#include "api/consul/messages.h"
+#include "api/server/pacing.h"
 #include "core/watch/watch_filter.h"
 #include "statemachine/machine.h"
 
@@ -52,5 +53,16 @@ void run_blocking_query(const CallPtr& call, const ReadParameters& read_params,
 std::optional<ReadParameters> read_parameters_or_fail(const CallPtr& call);
 // Consul sends the headers of a blocking query with these errors, too.
 void send_query_error(const CallPtr& call, const ErrorReply& error);
+
+// Limits how many blocking queries copy a large tree at once, because one change wakes all of them.
+// The others wait here without a copy. Each HTTP thread owns one.
+struct LargeReadLimiter {
+    static constexpr std::size_t concurrency = 4;
+
+    PermitQueue normal{concurrency};
+    // Reads that found the response budget exhausted move here, so that they do not delay the
+    // others.
+    PermitQueue deferred{concurrency};
+};
 
 }  // namespace gavel::api::consul

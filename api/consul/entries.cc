@@ -1,11 +1,18 @@
 #include "api/consul/entries.h"
 
-#include "api/consul/go_text.h"
-#include "api/consul/ids.h"
+#include <algorithm>
+#include <cctype>
+
+#include "api/consul/go_formats.h"
+#include "api/http.h"
 #include "api/json/schema_book.h"
+#include "api/write/validation.h"
 #include "base/base64.h"
 #include "base/exhaustive.h"
+#include "base/hash.h"
+#include "base/hex.h"
 #include "base/utf8.h"
+#include "statemachine/commands.h"
 
 namespace gavel::api::consul {
 
@@ -34,7 +41,7 @@ void write_entry(JsonWriter& json, const statemachine::Session& session) {
 }
 
 std::optional<ErrorReply> validate_key(std::string_view key) {
-    const auto invalid = check_key_prefix(key);
+    const auto invalid = check_consul_key_name(key);
     if (!invalid) return std::nullopt;
     return ErrorReply{400, "Invalid key: " + invalid->why};
 }
@@ -48,11 +55,12 @@ void set_value(const Call& call, statemachine::ConsulOperation& operation, std::
         SchemaBook::governing(call.services.gateway.schemas(), operation.key) != nullptr;
     if ((has_brackets || has_schema) && is_json(value) && numbers_are_readable(value)) {
         operation.content_type = "application/json";
-    } else if (value.find('\0') == std::string::npos && valid_utf8(value)) {
+    } else if (!value.contains('\0') && valid_utf8(value)) {
         operation.content_type = "text/plain; charset=utf-8";
     } else {
         operation.content_type = "application/octet-stream";
     }
+    operation.form = form_of(call, value);
     operation.value = Bytes(value);
 }
 
@@ -66,6 +74,23 @@ std::string missing_session_message(std::string_view uuid) {
     if (uuid.empty()) return "missing session";
     const auto id = parse_session_uuid(uuid);
     return id ? "invalid session " + go_quoted(uuid) : id.error().why;
+}
+
+std::string uuid_of(std::uint64_t number) {
+    std::string uuid = hex(hash64(hex(number))) + hex(number);
+    for (const std::size_t at : {8U, 13U, 18U, 23U}) uuid.insert(at, 1, '-');
+    return uuid;
+}
+
+Result<statemachine::SessionId, Unfit> parse_session_uuid(std::string_view uuid) {
+    const std::string failed = "failed session lookup: index error: ";
+    if (uuid.size() != 36) return Unfit{failed + "UUID must be 36 characters"};
+    std::string digits(uuid);
+    std::erase(digits, '-');
+    if (!std::ranges::all_of(digits, [](unsigned char c) { return std::isxdigit(c) != 0; }))
+        return Unfit{failed + "Invalid UUID: encoding/hex: invalid byte"};
+    const std::uint64_t number = digits.size() == 32 ? parse_hex(digits.substr(16)).value_or(0) : 0;
+    return number != 0 && uuid_of(number) == lower(uuid) ? number : statemachine::unknown_session;
 }
 
 }  // namespace gavel::api::consul

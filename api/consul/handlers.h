@@ -1,17 +1,29 @@
 #pragma once
 
-#include "api/call.h"
+#include <span>
 
-// These are the handlers of Consul's API. Each responds to its call exactly once.
+#include "api/call.h"
+#include "api/route.h"
+#include "core/gateway.h"
+
+// This folder implements Consul's HTTP API on Gavel's state (docs/consul.md). It shares the server,
+// authorisation and the write path with Gavel's own API.
 namespace gavel::api::consul {
 
-// These are defined in key_reads.cc, key_writes.cc and transactions.cc.
+std::span<const Route> routes();
+
+// Call::route numbers these routes from `first_route`.
+void dispatch(const CallPtr& call, std::size_t first_route);
+
+// These are the handlers of Consul's API. Each responds to its call exactly once.
+
+// These are defined in keys.cc and transactions.cc.
 void read_keys(const CallPtr& call);
 void write_key(const CallPtr& call);
 void remove_keys(const CallPtr& call);
 void run_transaction(const CallPtr& call);
 
-// These are defined in session_changes.cc and session_reads.cc.
+// These are defined in sessions.cc.
 void create_session(const CallPtr& call);
 void renew_session(const CallPtr& call);
 void destroy_session(const CallPtr& call);
@@ -42,5 +54,8 @@ void pass_check(const CallPtr& call);
 void warn_check(const CallPtr& call);
 void fail_check(const CallPtr& call);
 void update_check(const CallPtr& call);
+
+// Returns whether the member's serfHealth check passes.
+bool is_alive(const core::Status& status, const core::MemberView& view);
 
 }  // namespace gavel::api::consul

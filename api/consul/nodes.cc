@@ -3,11 +3,10 @@
 #include <array>
 
 #include "api/consul/blocking.h"
-#include "api/consul/go_json.h"
+#include "api/consul/entries.h"
+#include "api/consul/go_formats.h"
 #include "api/consul/handlers.h"
-#include "api/consul/ids.h"
-#include "api/consul/nodes.h"
-#include "api/consul/responses.h"
+#include "api/consul/messages.h"
 #include "api/resources/resources.h"
 #include "base/address.h"
 
@@ -45,7 +44,7 @@ void write_gossip_member(JsonWriter& json, const Call& call, const core::Status&
 }
 
 bool may_read_members(const Call& call) {
-    const auto rights = identify(*call.services.gateway.access(), call.auth.credentials).rights;
+    const auto rights = current_rights(call);
     return rights && rights->allows(statemachine::Realm::members, statemachine::verb::read, {});
 }
 
@@ -129,10 +128,8 @@ bool is_alive(const core::Status& status, const core::MemberView& view) {
 
 void show_leader(const CallPtr& call) {
     serve_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
-        const auto leader =
-            std::ranges::find(status.members, status.leader_id,
-                              [](const core::MemberView& view) { return view.member.id; });
-        json.text(leader != status.members.end() ? leader->member.peer_address : "");
+        const auto* leader = view_of_member(status, status.leader_id);
+        json.text(leader != nullptr ? leader->member.peer_address : "");
     });
 }
 
@@ -148,10 +145,8 @@ void show_peers(const CallPtr& call) {
 
 void show_self(const CallPtr& call) {
     with_status(call, [](const Call& current, const core::Status& status) {
-        const auto self =
-            std::ranges::find(status.members, status.member_id,
-                              [](const core::MemberView& view) { return view.member.id; });
-        if (self == status.members.end()) return problem_to_response(lack_of_state());
+        const auto* self = view_of_member(status, status.member_id);
+        if (self == nullptr) return problem_to_response(lack_of_state());
         const ConsulOptions& options = current.services.options.consul;
         const auto ttl_min = std::chrono::nanoseconds(options.session_ttl_min).count();
         JsonWriter json;

@@ -1,20 +1,50 @@
-#include "api/consul/routes.h"
+// This file has the routes of Consul's API, and finds the one of a request.
 
+#include <algorithm>
 #include <array>
 #include <vector>
 
 #include "api/access/authorisation.h"
-#include "api/consul/go_text.h"
+#include "api/consul/go_formats.h"
 #include "api/consul/handlers.h"
-#include "api/consul/request.h"
-#include "api/consul/responses.h"
-#include "api/consul/unsupported.h"
+#include "api/consul/messages.h"
 #include "api/preconditions.h"
+#include "api/text.h"
 #include "base/hex.h"
 #include "base/utf8.h"
 
 namespace gavel::api::consul {
 namespace {
+
+std::string describe_unsupported_path(std::string_view path) {
+    struct Feature {
+        std::string_view prefix;
+        std::string_view name;
+    };
+    constexpr auto features = std::to_array<Feature>({
+        {"/v1/catalog/", "service catalog"},
+        {"/v1/health/", "service health queries"},
+        {"/v1/agent/health/", "service health queries"},
+        {"/v1/agent/maintenance", "maintenance mode"},
+        {"/v1/agent/service/maintenance/", "maintenance mode"},
+        {"/v1/event/", "user events"},
+        {"/v1/connect/", "service mesh (Connect)"},
+        {"/v1/agent/connect/", "service mesh (Connect)"},
+        {"/v1/discovery-chain/", "service mesh (Connect)"},
+        {"/v1/config", "configuration entries"},
+        {"/v1/query", "prepared queries"},
+        {"/v1/coordinate/", "network coordinates"},
+        {"/v1/operator/", "operator API"},
+        {"/ui", "web UI"},
+    });
+    const auto feature = std::ranges::find_if(
+        features, [path](const Feature& each) { return path.starts_with(each.prefix); });
+    const std::string what = feature != features.end() ? "Consul's " + std::string(feature->name) +
+                                                             " at " + std::string(path)
+                                                       : "the path " + std::string(path);
+    return "Gavel does not support " + what +
+           "; this port serves Consul's keys, sessions and locks";
+}
 
 void show_banner(const CallPtr& call) { call->respond(text_response({200, "Consul Agent"})); }
 
@@ -83,8 +113,7 @@ bool matches_route(std::string_view path, const Route& route) {
 std::string clean_path(std::string_view path) {
     std::vector<std::string_view> segments;
     for (std::string_view rest = path; !rest.empty();) {
-        const auto segment = rest.substr(0, rest.find('/'));
-        rest.remove_prefix(std::min(segment.size() + 1, rest.size()));
+        const auto segment = take_part(rest, '/');
         if (segment == ".." && !segments.empty()) segments.pop_back();
         if (!segment.empty() && segment != "." && segment != "..") segments.push_back(segment);
     }
@@ -106,7 +135,7 @@ Response redirect_to(const Request& request, std::string_view path) {
     response.add("Content-Type", "text/html; charset=utf-8");
     response.body = "<a href=\"";
     for (const char c : location) {
-        const bool is_markup = std::string_view("<>\"'").find(c) != std::string_view::npos;
+        const bool is_markup = std::string_view("<>\"'").contains(c);
         response.body += c == '&'    ? "&amp;"
                          : is_markup ? "&#" + std::to_string(c) + ';'
                                      : std::string(1, c);

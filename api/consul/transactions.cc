@@ -1,17 +1,23 @@
 // This file implements PUT /v1/txn.
+
 #include <algorithm>
+#include <array>
+#include <cctype>
+#include <string>
+#include <vector>
 
 #include "api/access/authorisation.h"
 #include "api/consul/blocking.h"
 #include "api/consul/entries.h"
-#include "api/consul/go_text.h"
+#include "api/consul/go_formats.h"
 #include "api/consul/handlers.h"
-#include "api/consul/ids.h"
-#include "api/consul/responses.h"
-#include "api/consul/transaction_body.h"
+#include "api/consul/messages.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
-#include "statemachine/access/required_permissions.h"
+#include "base/base64.h"
+#include "base/result.h"
+#include "statemachine/commands.h"
+#include "statemachine/rules/rules.h"
 
 namespace gavel::api::consul {
 namespace {
@@ -19,16 +25,115 @@ namespace {
 using statemachine::ConsulOperation;
 using statemachine::ConsulTransacted;
 
-// A transaction in flight. Its values have been dropped, because the response does not need them.
-struct PendingTransaction {
-    TransactionBody body{};
+// The request of PUT /v1/txn. Its values are dropped once it is in flight, because the response
+// does not need them.
+struct KvTransaction {
+    // The original texts of an operation, which error messages quote.
+    struct Spelling {
+        std::string verb{};
+        std::string session{};
+    };
+    statemachine::ConsulTransact command{};
+    std::vector<Spelling> spellings{};
     bool is_read_only{};
     bool is_stale{};
 };
-using PendingTransactionPtr = std::shared_ptr<const PendingTransaction>;
+using KvTransactionPtr = std::shared_ptr<const KvTransaction>;
+
+// The error message reports the number of operations up to this limit.
+constexpr std::size_t counted_operations_max = 16'384;
+
+ErrorReply body_parse_error(const std::string& why) {
+    return {400, "Failed to parse body: " + why};
+}
+
+ConsulOperation::Verb parse_kv_verb(std::string_view name) {
+    using Verb = ConsulOperation::Verb;
+    constexpr auto verbs = std::to_array<std::pair<std::string_view, Verb>>(
+        {{"set", Verb::set},
+         {"cas", Verb::cas},
+         {"lock", Verb::lock},
+         {"unlock", Verb::unlock},
+         {"delete", Verb::remove},
+         {"delete-cas", Verb::remove_cas},
+         {"delete-tree", Verb::remove_tree},
+         {"get", Verb::get},
+         {"get-tree", Verb::get_tree},
+         {"check-index", Verb::check_index},
+         {"check-session", Verb::check_session},
+         {"check-not-exists", Verb::check_absent}});
+    for (const auto& [spelling, verb] : verbs) {
+        if (spelling == name) return verb;
+    }
+    return Verb::unknown;
+}
+
+// Ansible and base64(1) break the text into lines.
+std::string decoded_value(GoObject& object) {
+    std::string text = object.text("Value").value_or("");
+    std::erase_if(text, [](char c) { return c == '\r' || c == '\n'; });
+    if (auto value = decode_base64(text)) return *std::move(value);
+    const auto invalid = std::ranges::find_if(
+        text, [](unsigned char c) { return std::isalnum(c) == 0 && c != '+' && c != '/'; });
+    const auto at = static_cast<std::size_t>(invalid - text.begin());
+    object.fail("illegal base64 data at input byte " +
+                std::to_string(invalid != text.end() ? at : at / 4 * 4));
+    return {};
+}
+
+std::optional<ErrorReply> add_operation(const Call& call, std::string_view json,
+                                        KvTransaction& body) {
+    GoObject outer(json, "api.TxnOp", "TxnOp");
+    outer.allow_only({"KV", "Node", "Service", "Check"});
+    const auto kv_json = outer.object("KV");
+    for (const char* other : {"Node", "Service", "Check"}) {
+        if (outer.find(other) != nullptr)
+            outer.fail("Gavel supports only KV operations in transactions");
+    }
+    if (outer.error()) return body_parse_error(*outer.error());
+    if (kv_json.empty()) return std::nullopt;
+
+    GoObject kv(kv_json, "api.KVTxnOp", "KVTxnOp.KV");
+    kv.allow_only({"Verb", "Key", "Value", "Flags", "Index", "Session", "Namespace"});
+    KvTransaction::Spelling spelling{kv.text("Verb").value_or(""), kv.text("Session").value_or("")};
+    ConsulOperation operation{.verb = parse_kv_verb(spelling.verb),
+                              .key = kv.text("Key").value_or(""),
+                              .flags = kv.number("Flags"),
+                              .index = kv.number("Index"),
+                              .session = session_id_or_unknown(spelling.session)};
+    std::string value = decoded_value(kv);
+    if (!kv.text("Namespace").value_or("").empty())
+        kv.fail("Namespaces are a Consul Enterprise feature");
+    if (kv.error()) return body_parse_error(*kv.error());
+    if (auto error = validate_key(operation.key)) return error;
+
+    if (operation.puts()) set_value(call, operation, std::move(value));
+    body.command.operations.push_back(std::move(operation));
+    body.spellings.push_back(std::move(spelling));
+    return std::nullopt;
+}
+
+Result<KvTransaction, ErrorReply> parse_transaction_body(const Call& call) {
+    const std::string& text = call.request.body;
+    if (auto error = check_body_size(call, "txn_max_req_len")) return *std::move(error);
+    if (const auto error = go_json_error(text, '[', "api.TxnOps")) return body_parse_error(*error);
+    KvTransaction body;
+    if (is_json_null(text)) return body;
+    const auto operations = parse_json_array(text, counted_operations_max);
+    if (!operations) return body_parse_error("the body " + operations.error().why);
+    if (operations->size() > statemachine::consul_operations_max) {
+        return ErrorReply{413, "Transaction contains too many operations (" +
+                                   std::to_string(operations->size()) + " > " +
+                                   std::to_string(statemachine::consul_operations_max) + ')'};
+    }
+    for (const JsonField& operation : *operations) {
+        if (auto error = add_operation(call, operation.raw, body)) return *std::move(error);
+    }
+    return body;
+}
 
 std::string failure_message(const ConsulOperation& operation,
-                            const TransactionBody::Spelling& spelling,
+                            const KvTransaction::Spelling& spelling,
                             const ConsulTransacted::Judged& result) {
     using Verb = ConsulOperation::Verb;
     using Verdict = ConsulTransacted::Verdict;
@@ -71,7 +176,7 @@ std::string failure_message(const ConsulOperation& operation,
 }
 
 // `json` must already contain the results and the errors.
-Response finish_transaction_response(const Call& call, const PendingTransaction& pending,
+Response finish_transaction_response(const Call& call, const KvTransaction& pending,
                                      JsonWriter& json, unsigned status) {
     if (!pending.is_read_only) return go_json_response(call, json.close('}').take(), status);
     const LeaderContact contact = leader_contact(call, pending.is_stale);
@@ -81,29 +186,29 @@ Response finish_transaction_response(const Call& call, const PendingTransaction&
 }
 
 // `message_of` returns an empty text for an operation that did not fail.
-Response failed_transaction_response(const Call& call, const PendingTransaction& pending,
+Response failed_transaction_response(const Call& call, const KvTransaction& pending,
                                      const std::function<std::string(std::size_t)>& message_of) {
     JsonWriter json;
     json.open('{').key("Results").null().key("Errors").open('[');
-    for (std::size_t i = 0; i < pending.body.spellings.size(); ++i) {
+    for (std::size_t i = 0; i < pending.spellings.size(); ++i) {
         if (const auto what = message_of(i); !what.empty())
             json.open('{').number("OpIndex", i).text("What", what).close('}');
     }
     return finish_transaction_response(call, pending, json.close(']'), 409);
 }
 
-Response transaction_response(const Call& call, const PendingTransaction& pending,
+Response transaction_response(const Call& call, const KvTransaction& pending,
                               const ConsulTransacted& outcome,
                               std::span<const statemachine::Ptr<statemachine::KeyValue>> keys) {
-    const auto& operations = pending.body.command.operations;
+    const auto& operations = pending.command.operations;
     if (!outcome.succeeded()) {
         return failed_transaction_response(call, pending, [&](std::size_t i) {
             const auto& result = outcome.operations.at(i);
             if (result.verdict == ConsulTransacted::Verdict::done) return std::string();
-            return failure_message(operations.at(i), pending.body.spellings.at(i), result);
+            return failure_message(operations.at(i), pending.spellings.at(i), result);
         });
     }
-    const auto rights = identify(*call.services.gateway.access(), call.auth.credentials).rights;
+    const auto rights = current_rights(call);
     bool is_partial = false;
     JsonWriter json;
     json.open('{').key("Results").open('[');
@@ -132,7 +237,7 @@ Response transaction_response(const Call& call, const PendingTransaction& pendin
         finish_transaction_response(call, pending, json.close(']').key("Errors").null(), 200));
 }
 
-void send_transaction_result(const CallPtr& call, const PendingTransactionPtr& pending,
+void send_transaction_result(const CallPtr& call, const KvTransactionPtr& pending,
                              const core::Executed& executed) {
     if (!std::holds_alternative<ConsulTransacted>(executed.outcome))
         return respond(call, refusal(*call, executed));
@@ -148,14 +253,14 @@ void send_transaction_result(const CallPtr& call, const PendingTransactionPtr& p
 
 // Consul reports the operations that lack a right. If none does, a session belongs to another
 // identity.
-Response denied_transaction_response(Call& call, const PendingTransaction& pending,
+Response denied_transaction_response(Call& call, const KvTransaction& pending,
                                      const Problem& problem) {
     Response plain = denial_response(call, problem);
-    const auto rights = identify(*call.services.gateway.access(), call.auth.credentials).rights;
+    const auto rights = current_rights(call);
     if (problem.code != ProblemCode::forbidden || rights == nullptr) return plain;
-    const auto& operations = pending.body.command.operations;
+    const auto& operations = pending.command.operations;
     const auto lacks_right = [&](const ConsulOperation& operation) {
-        return denial_of(statemachine::ConsulTransact{{operation}}, *rights, 0).has_value();
+        return denial_of(statemachine::ConsulTransact{{operation}}, *rights).has_value();
     };
     const bool any_lacks = std::ranges::any_of(operations, lacks_right);
     return failed_transaction_response(call, pending, [&](std::size_t i) {
@@ -166,23 +271,20 @@ Response denied_transaction_response(Call& call, const PendingTransaction& pendi
 }
 
 // A read-only transaction does not use a log slot.
-void run_read_only(const CallPtr& call, const PendingTransactionPtr& pending) {
-    const core::ReadOptions options{.stale = pending->is_stale,
-                                    .timeout = call->services.options.request_timeout,
-                                    .large = std::ranges::any_of(pending->body.command.operations,
-                                                                 &ConsulOperation::names_a_tree)};
+void run_read_only(const CallPtr& call, const KvTransactionPtr& pending) {
+    const core::ReadOptions options{
+        .stale = pending->is_stale,
+        .timeout = call->services.options.request_timeout,
+        .large = std::ranges::any_of(pending->command.operations, &ConsulOperation::names_a_tree)};
     query(
         call, options,
-        [pending](const statemachine::Machine& state) -> std::optional<core::Executed> {
-            if (state.globals().level < statemachine::consul_level) return std::nullopt;
-            auto result = state.look(pending->body.command);
+        [pending](const statemachine::Machine& state) {
+            auto result = state.look(pending->command);
             return core::Executed{.outcome = std::move(result.outcome),
                                   .got = std::move(result.got)};
         },
-        [pending](const CallPtr& current, const std::optional<core::Executed>& result,
-                  std::uint64_t) {
-            if (result) return send_transaction_result(current, pending, *result);
-            respond(current, to_problem(core::Failure{core::Failure::Kind::needs_level}, false));
+        [pending](const CallPtr& current, const core::Executed& result, std::uint64_t) {
+            send_transaction_result(current, pending, result);
         });
 }
 
@@ -197,13 +299,13 @@ void run_transaction(const CallPtr& call) {
 
     statemachine::ConsulTransact command = body->command;
     for (ConsulOperation& operation : body->command.operations) operation.value = {};
-    const bool is_read_only = std::ranges::none_of(command.operations, &ConsulOperation::writes);
-    const auto pending = std::make_shared<const PendingTransaction>(
-        PendingTransaction{*std::move(body), is_read_only, read_params->is_stale});
+    body->is_read_only = std::ranges::none_of(command.operations, &ConsulOperation::writes);
+    body->is_stale = read_params->is_stale;
+    const auto pending = std::make_shared<const KvTransaction>(*std::move(body));
     call->auth.on_denied = [raw_call = call.get(), pending](const Problem& problem) {
         raw_call->respond(denied_transaction_response(*raw_call, *pending, problem));
     };
-    if (is_read_only)
+    if (pending->is_read_only)
         return require_rights(
             call, required_permissions(command),
             [pending](const CallPtr& allowed) { run_read_only(allowed, pending); });

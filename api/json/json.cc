@@ -1,15 +1,20 @@
 #include "api/json/json.h"
 
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cstring>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 
-#include "api/http.h"
 #include "base/hex.h"
+#include "base/str_append.h"
 #include "base/utf8.h"
+#include "statemachine/keys/content_types.h"
 
 namespace gavel::api {
 namespace {
@@ -59,6 +64,14 @@ void append_escaped(std::string& out, std::string_view text) {
     out.resize(end);
 }
 
+// Lines and columns count from 1, and a column is a character.
+std::string syntax_error_at(std::string_view text, std::size_t offset) {
+    const auto before = text.substr(0, offset);
+    const auto line = before.substr(before.rfind('\n') + 1);
+    return "is not valid JSON at line " + std::to_string(std::ranges::count(before, '\n') + 1) +
+           ", column " + std::to_string(count_characters(line) + 1);
+}
+
 // Walks over JSON text (RFC 8259) of which it is known to be UTF-8. Each function takes what it
 // names and says whether it was there; the first one that was not leaves `error()`.
 class Scanner {
@@ -66,27 +79,12 @@ public:
     Scanner(std::string_view text, int levels_max, bool unique_names)
         : text_(text), levels_max_(levels_max), unique_names_(unique_names) {}
 
-    bool whole_value() { return value(1) && at_end(); }
+    bool whole_value() { return value(1, nullptr) && at_end(); }
     bool whole_object(std::vector<JsonField>& fields) { return object(1, &fields) && at_end(); }
     bool whole_array(std::vector<JsonField>& items, std::size_t most) {
-        skip_blanks();
-        if (!take('[')) return false;
-        skip_blanks();
-        if (take(']')) return at_end();
-        do {
-            if (items.size() == most) {
-                error_ = "has more than " + std::to_string(most) + " elements";
-                return false;
-            }
-            skip_blanks();
-            if (!value_of(items.emplace_back(), 2)) return false;
-            skip_blanks();
-        } while (take(','));
-        return take(']') && at_end();
+        return array(1, &items, most) && at_end();
     }
-    std::string error() const {
-        return error_.empty() ? "is not valid JSON at byte " + std::to_string(at_) : error_;
-    }
+    std::string error() const { return error_.empty() ? syntax_error_at(text_, at_) : error_; }
 
 private:
     void skip_blanks() {
@@ -110,25 +108,37 @@ private:
         return at_ == text_.size();
     }
 
-    bool value(int level) {
+    // The value is described in `field`, unless that is null.
+    bool value(int level, JsonField* field) {
         skip_blanks();
         if (at_ >= text_.size()) return false;
-        switch (text_[at_]) {
-            case '{':
-                return object(level, nullptr);
-            case '[':
-                return array(level);
-            case '"':
-                return string(nullptr);
-            case 't':
-                return take("true");
-            case 'f':
-                return take("false");
-            case 'n':
-                return take("null");
-            default:
-                return number();
+        const auto start = at_;
+        const JsonField::Kind kind = json_kind_of(text_[at_]);
+        if (!value_of_kind(kind, level, field != nullptr ? &field->text : nullptr)) return false;
+        if (field != nullptr) {
+            field->kind = kind;
+            field->raw = text_.substr(start, at_ - start);
         }
+        skip_blanks();
+        return true;
+    }
+
+    bool value_of_kind(JsonField::Kind kind, int level, std::string* text) {
+        switch (kind) {
+            case JsonField::Kind::object:
+                return object(level, nullptr);
+            case JsonField::Kind::array:
+                return array(level, nullptr, 0);
+            case JsonField::Kind::text:
+                return string(text);
+            case JsonField::Kind::boolean:
+                return take("true") || take("false");
+            case JsonField::Kind::null:
+                return take("null");
+            case JsonField::Kind::number:
+                break;
+        }
+        return number();
     }
 
     bool object(int level, std::vector<JsonField>* fields) {
@@ -136,89 +146,43 @@ private:
         if (!within(level) || !take('{')) return false;
         skip_blanks();
         if (take('}')) return true;
-        std::vector<std::string> names;
+        std::set<std::string> names;
         do {
-            JsonField field;
+            std::string name;
             skip_blanks();
-            if (!string(&field.name) || !unique(names, field.name)) return false;
-            skip_blanks();
-            if (!take(':')) return false;
-            skip_blanks();
-            if (fields != nullptr) {
-                if (!value_of(field, level + 1)) return false;
-                fields->push_back(std::move(field));
-            } else if (!value(level + 1)) {
+            if (!string(&name)) return false;
+            if (unique_names_ && !names.insert(name).second) {
+                error_ = "contains the field \"" + name + "\" more than once";
                 return false;
             }
             skip_blanks();
+            if (fields != nullptr) fields->push_back({.name = std::move(name)});
+            if (!take(':') || !value(level + 1, fields != nullptr ? &fields->back() : nullptr))
+                return false;
         } while (take(','));
-        return take('}') && distinct(names);
+        return take('}');
     }
 
-    // Few names are compared as they come; many are sorted once at the end, so that a body of
-    // nothing but names costs no quadratic time.
-    bool unique(std::vector<std::string>& names, const std::string& name) {
-        if (!unique_names_) return true;
-        if (names.size() < 16 && std::find(names.begin(), names.end(), name) != names.end()) {
-            return duplicate(name);
-        }
-        names.push_back(name);
-        return true;
-    }
-    bool distinct(std::vector<std::string>& names) {
-        if (names.size() <= 16) return true;
-        std::sort(names.begin(), names.end());
-        const auto twice = std::adjacent_find(names.begin(), names.end());
-        return twice == names.end() || duplicate(*twice);
-    }
-    bool duplicate(const std::string& name) {
-        error_ = "contains the field \"" + name + "\" more than once";
-        return false;
-    }
-
-    bool value_of(JsonField& field, int level) {
-        if (at_ >= text_.size()) return false;
-        const auto start = at_;
-        using Kind = JsonField::Kind;
-        switch (text_[at_]) {
-            case '"':
-                field.kind = Kind::text;
-                break;
-            case '{':
-                field.kind = Kind::object;
-                break;
-            case '[':
-                field.kind = Kind::array;
-                break;
-            case 't':
-            case 'f':
-                field.kind = Kind::boolean;
-                break;
-            case 'n':
-                field.kind = Kind::null;
-                break;
-            default:
-                field.kind = Kind::number;
-                break;
-        }
-        if (!(field.kind == Kind::text ? string(&field.text) : value(level))) return false;
-        field.raw = text_.substr(start, at_ - start);
-        return true;
-    }
-
-    bool array(int level) {
+    bool array(int level, std::vector<JsonField>* items, std::size_t most) {
+        skip_blanks();
         if (!within(level) || !take('[')) return false;
         skip_blanks();
         if (take(']')) return true;
         do {
-            if (!value(level + 1)) return false;
-            skip_blanks();
+            if (items != nullptr && items->size() == most) {
+                error_ = "has more than " + std::to_string(most) + " elements";
+                return false;
+            }
+            if (!value(level + 1, items != nullptr ? &items->emplace_back() : nullptr))
+                return false;
         } while (take(','));
         return take(']');
     }
 
     bool within(int level) {
-        if (level > levels_max_) error_ = "is nested too deeply";
+        if (level > levels_max_)
+            error_ =
+                "is nested too deeply: the limit is " + std::to_string(levels_max_) + " levels";
         return level <= levels_max_;
     }
 
@@ -357,6 +321,14 @@ JsonWriter& JsonWriter::raw(std::string_view json) {
     return *this;
 }
 
+JsonField::Kind json_kind_of(char first) {
+    if (first == '"') return JsonField::Kind::text;
+    if (first == '{') return JsonField::Kind::object;
+    if (first == '[') return JsonField::Kind::array;
+    if (first == 't' || first == 'f') return JsonField::Kind::boolean;
+    return first == 'n' ? JsonField::Kind::null : JsonField::Kind::number;
+}
+
 Result<std::vector<JsonField>, Unfit> parse_json_object(std::string_view text) {
     if (text.empty()) return Unfit{"is missing"};
     if (!valid_utf8(text)) return Unfit{"is not valid UTF-8"};
@@ -385,19 +357,32 @@ bool is_json(std::string_view text) {
     return valid_utf8(text) && Scanner(text, value_levels_max, false).whole_value();
 }
 
+std::optional<Unfit> check_json(std::string_view text) {
+    Scanner scanner(text, value_levels_max, false);
+    if (!valid_utf8(text)) {
+        std::size_t valid = 0;
+        while (const std::size_t length = utf8_length(text.substr(valid))) valid += length;
+        return Unfit{syntax_error_at(text, valid) + ": the text is not UTF-8"};
+    }
+    if (scanner.whole_value()) return std::nullopt;
+    if (text.empty()) return Unfit{"is empty, which is not valid JSON"};
+    if (text.starts_with("\xEF\xBB\xBF"))
+        return Unfit{scanner.error() + ": remove the byte-order mark"};
+    const bool is_bare_word = std::isalpha(static_cast<unsigned char>(text.front())) != 0;
+    return Unfit{scanner.error() + (is_bare_word ? ": a JSON string needs double quotes" : "")};
+}
+
 bool numbers_are_readable(std::string_view json) {
     // Nothing else of JSON is refused there.
     return nlohmann::json::accept(json);
 }
 
+std::string pointer_segment(std::string_view name) {
+    return absl::StrReplaceAll(for_abseil(name), {{"~", "~0"}, {"/", "~1"}});
+}
+
 bool is_json_type(std::string_view content_type) {
-    auto type = content_type.substr(0, content_type.find(';'));
-    while (type.ends_with(' ') || type.ends_with('\t')) type.remove_suffix(1);
-    constexpr std::string_view suffix = "+json";
-    if (type.size() < suffix.size()) return false;
-    return is_in_any_case(type, "application/json") ||
-           (is_in_any_case(type.substr(type.size() - suffix.size()), suffix) &&
-            type.find('/') != std::string_view::npos);
+    return statemachine::form_required_by(content_type) == statemachine::ValueForm::json;
 }
 
 }  // namespace gavel::api

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,10 +15,6 @@ namespace gavel::api {
 // must be UTF-8. A small writer of our own, because it is on the way of every answer.
 class JsonWriter {
 public:
-    JsonWriter() = default;
-    // Writes behind what `text` already holds.
-    explicit JsonWriter(std::string text) : out_(std::move(text)) {}
-
     JsonWriter& open(char bracket);   // '{' or '['
     JsonWriter& close(char bracket);  // '}' or ']'
     JsonWriter& key(std::string_view name);
@@ -35,6 +32,13 @@ public:
     }
     JsonWriter& flag(std::string_view name, bool value) { return key(name).flag(value); }
     JsonWriter& raw(std::string_view name, std::string_view json) { return key(name).raw(json); }
+    // These two write null for an absent value.
+    JsonWriter& text_or_null(std::string_view name, const std::optional<std::string>& value) {
+        return value ? text(name, *value) : key(name).null();
+    }
+    JsonWriter& number_or_null(std::string_view name, std::optional<std::uint64_t> value) {
+        return value ? number(name, *value) : key(name).null();
+    }
     // Writes an array of strings.
     template <class Texts>
     JsonWriter& texts(std::string_view name, const Texts& values) {
@@ -63,6 +67,9 @@ struct JsonField {
     std::string_view raw{};  // As it stands in the input.
 };
 
+// Returns the kind of the value that begins with this character.
+JsonField::Kind json_kind_of(char first);
+
 // The fields of the one object that `text` is. Strict: UTF-8 throughout, no duplicate names on any
 // level, at most 32 levels, nothing behind the object.
 Result<std::vector<JsonField>, Unfit> parse_json_object(std::string_view text);
@@ -73,10 +80,15 @@ Result<std::vector<JsonField>, Unfit> parse_json_array(std::string_view text, st
 // Whether `text` is one JSON value (RFC 8259), in UTF-8 without a byte order mark. Duplicate names
 // are allowed here, as in the RFC; at most 512 levels.
 bool is_json(std::string_view text);
+// Returns why is_json() is false, such as "is not valid JSON at line 3, column 7".
+std::optional<Unfit> check_json(std::string_view text);
 
 // Whether other programs can read the numbers of a JSON text: many refuse all of it for one that a
 // double does not hold, such as 1e400.
 bool numbers_are_readable(std::string_view json);
+
+// Returns a name as a segment of a JSON Pointer (RFC 6901).
+std::string pointer_segment(std::string_view name);
 
 // Whether a Content-Type says JSON: application/json, or any type that ends in +json.
 bool is_json_type(std::string_view content_type);

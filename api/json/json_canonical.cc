@@ -1,7 +1,6 @@
 #include "api/json/json_canonical.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
@@ -12,7 +11,6 @@
 #include <vector>
 
 #include "api/json/json.h"
-#include "base/invariant.h"
 
 namespace gavel::api {
 
@@ -144,7 +142,7 @@ private:
 
 std::variant<json, Unfit> read_strictly(std::string_view text, std::size_t levels_max,
                                         bool* is_exact) {
-    if (!is_json(text)) return Unfit{"is not valid JSON"};
+    if (auto invalid = check_json(text)) return *std::move(invalid);
     StrictReader reader(levels_max);
     json::sax_parse(text, &reader);
     if (is_exact != nullptr) *is_exact = reader.is_exact();
@@ -228,38 +226,21 @@ void write_canonical(const json& value, std::string& into,
 }
 
 Decimal decimal_of(const json& number) {
-    std::string text;
-    if (number.is_number_float()) {
-        // At most 17 digits, which fit. Large ones may be shortest with all their digits, and then
-        // more than an integer holds.
-        std::array<char, 32> room{};
-        const auto [end, error] =
-            std::to_chars(room.data(), room.data() + room.size(), number.get<double>(),
-                          std::chars_format::scientific);
-        invariant(error == std::errc{}, "a number has at most 24 characters");
-        text.assign(room.data(), end);
-    } else if (number.is_number_unsigned()) {
-        text = std::to_string(number.get<std::uint64_t>());
-    } else {
-        text = std::to_string(number.get<std::int64_t>());
-    }
+    // A double then has at most 17 digits, which fit. With all its digits, a large one would not.
+    const std::string text =
+        number.is_number_float() ? shortest(number.get<double>()) : number.dump();
     const auto [digits, exponent] = digits_of(text);
     Decimal decimal{.exponent = static_cast<int>(exponent)};
     std::from_chars(digits.data(), digits.data() + digits.size(), decimal.digits);
     return decimal;
 }
 
-namespace {
-
-__extension__ typedef unsigned __int128 Wide;
-
-}  // namespace
-
 bool is_multiple(const Decimal& number, const Decimal& of) {
     if (number.digits == 0) return true;
     if (of.digits == 0) return false;
     // Without a zero at its end, it is no multiple of ten.
     if (number.exponent < of.exponent) return false;
+    __extension__ typedef unsigned __int128 Wide;
     Wide rest = number.digits % of.digits;
     Wide power = 10 % of.digits;
     for (auto more = static_cast<unsigned>(number.exponent - of.exponent); more != 0; more >>= 1U) {

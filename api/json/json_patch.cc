@@ -53,13 +53,13 @@ private:
     void differ_in_members(const json::object_t& from, const json::object_t& to) {
         for (const auto& member : from) {
             const auto now = to.find(member.first);
-            at_member(member.first, [&] {
+            at(pointer_segment(member.first), [&] {
                 now == to.end() ? operation("remove", nullptr) : differ(member.second, now->second);
             });
         }
         for (const auto& member : to) {
             if (from.contains(member.first)) continue;
-            at_member(member.first, [&] { operation("add", &member.second); });
+            at(pointer_segment(member.first), [&] { operation("add", &member.second); });
         }
     }
 
@@ -77,20 +77,6 @@ private:
         }
     }
 
-    template <class Then>
-    void at_member(const std::string& name, Then then) {
-        std::string step;
-        for (const char c : name) {
-            if (c == '~') {
-                step += "~0";
-            } else if (c == '/') {
-                step += "~1";
-            } else {
-                step += c;
-            }
-        }
-        at(step, then);
-    }
     template <class Then>
     void at(std::string_view step, Then then) {
         const auto before = path_.size();

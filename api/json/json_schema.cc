@@ -12,6 +12,7 @@
 #include <optional>
 #include <variant>
 
+#include "api/json/json.h"
 #include "api/json/json_canonical.h"
 #include "api/json/json_schema_node.h"
 #include "base/hex.h"
@@ -35,20 +36,6 @@ constexpr std::array only_in_twenty{"prefixItems", "minContains", "maxContains",
 template <class List>
 bool lists(const List& list, std::string_view name) {
     return std::ranges::any_of(list, [&](const char* each) { return name == each; });
-}
-
-std::string escaped(std::string_view name) {
-    std::string text;
-    for (const char c : name) {
-        if (c == '~') {
-            text += "~0";
-        } else if (c == '/') {
-            text += "~1";
-        } else {
-            text += c;
-        }
-    }
-    return text;
 }
 
 // A group of keywords, which is made for the first of them.
@@ -120,8 +107,9 @@ private:
         }
         if (!schema.is_object()) refuse(at, "must be an object or a boolean");
         for (const auto& [keyword, value] : schema.items()) {
-            const std::string place = at + '/' + escaped(keyword);
+            const std::string place = within(at, keyword);
             if (lists(annotations, keyword) || keyword.starts_with("x-")) continue;
+            refuse_of_other_draft(keyword, place);
             if (!read_structure(node, schema, keyword, value, place, level) &&
                 !read_value_keyword(node, keyword, value, place) &&
                 !read_array_keyword(node, schema, keyword, value, place, level) &&
@@ -168,10 +156,8 @@ private:
             return true;
         }
         if (keyword == "$defs" || keyword == "definitions") {
-            if (!value.is_object()) refuse(at, "must be an object");
-            for (const auto& [name, each] : value.items()) {
-                compile_at(each, at + '/' + escaped(name), level + 1);
-            }
+            for (const auto& [name, each] : object(value, at).items())
+                compile_at(each, within(at, name), level + 1);
             return true;
         }
         if (keyword == "allOf") return schemas(value, at, level, made(node.others).all_of);
@@ -204,7 +190,6 @@ private:
             if (number(value, at) <= 0) refuse(at, "must be a number greater than 0");
             auto& multiple = made(made(node.of_number).multiple);
             multiple.of = decimal_of(value);
-            if (multiple.of.digits == 0) refuse(at, "must be a number greater than 0");
             write_canonical(value, multiple.shown);
         } else if (keyword == "minLength") {
             made(node.of_text).length_min = count(value, at);
@@ -229,13 +214,11 @@ private:
                 schemas(value, at, level, made(node.of_array).prefix_items);
             }
         } else if (keyword == "additionalItems") {
-            refuse_of_other_draft(keyword, at);
             // Without a list of items it says nothing.
             const bool tuple = schema.contains("items") && schema.at("items").is_array();
             const Node::To to = compile_at(value, at, level + 1);
             if (tuple) made(node.of_array).items = to;
         } else if (keyword == "prefixItems") {
-            refuse_of_other_draft(keyword, at);
             schemas(value, at, level, made(node.of_array).prefix_items);
         } else if (keyword == "minItems") {
             made(node.of_array).items_min = count(value, at);
@@ -247,10 +230,8 @@ private:
         } else if (keyword == "contains") {
             made(node.of_array).contains = compile_at(value, at, level + 1);
         } else if (keyword == "minContains") {
-            refuse_of_other_draft(keyword, at);
             made(node.of_array).contains_min = count(value, at);
         } else if (keyword == "maxContains") {
-            refuse_of_other_draft(keyword, at);
             made(node.of_array).contains_max = count(value, at);
         } else {
             return false;
@@ -261,19 +242,17 @@ private:
     bool read_object_keyword(Node& node, const std::string& keyword, const json& value,
                              const std::string& at, std::size_t level) {
         if (keyword == "properties") {
-            made(node.of_object).members.reserve(value.size());
-            each_member(value, at,
-                        [&](const std::string& name, const json& each, const std::string& place) {
-                            made(node.of_object)
-                                .members.emplace_back(name, compile_at(each, place, level + 1));
-                        });
+            auto& members = made(node.of_object).members;
+            members.reserve(value.size());
+            for (const auto& [name, each] : object(value, at).items())
+                members.emplace_back(name, compile_at(each, within(at, name), level + 1));
         } else if (keyword == "patternProperties") {
-            each_member(value, at,
-                        [&](const std::string& name, const json& each, const std::string& place) {
-                            made(node.of_object)
-                                .pattern_members.emplace_back(pattern(name, place),
-                                                              compile_at(each, place, level + 1));
-                        });
+            for (const auto& [name, each] : object(value, at).items()) {
+                Pattern names = pattern(name, within(at, name));
+                made(node.of_object)
+                    .pattern_members.emplace_back(std::move(names),
+                                                  compile_at(each, within(at, name), level + 1));
+            }
         } else if (keyword == "additionalProperties") {
             made(node.of_object).further_members = compile_at(value, at, level + 1);
         } else if (keyword == "propertyNames") {
@@ -286,19 +265,16 @@ private:
             made(node.of_object).members_max = count(value, at);
         } else if (keyword == "dependentRequired" || keyword == "dependentSchemas" ||
                    keyword == "dependencies") {
-            refuse_of_other_draft(keyword, at);
-            each_member(
-                value, at,
-                [&](const std::string& name, const json& each, const std::string& place) {
-                    const bool names = keyword == "dependentRequired" ||
-                                       (keyword == "dependencies" && each.is_array());
-                    if (names) {
-                        made(node.of_object).required_with.emplace_back(name, texts(each, place));
-                    } else {
-                        made(node.others)
-                            .schema_with.emplace_back(name, compile_at(each, place, level + 1));
-                    }
-                });
+            for (const auto& [name, each] : object(value, at).items()) {
+                const std::string place = within(at, name);
+                if (keyword == "dependentRequired" ||
+                    (keyword == "dependencies" && each.is_array())) {
+                    made(node.of_object).required_with.emplace_back(name, texts(each, place));
+                } else {
+                    made(node.others)
+                        .schema_with.emplace_back(name, compile_at(each, place, level + 1));
+                }
+            }
         } else {
             return false;
         }
@@ -351,13 +327,13 @@ private:
         return true;
     }
 
-    // In the order of their names.
-    template <class Each>
-    static void each_member(const json& value, const std::string& at, Each each) {
+    static std::string within(const std::string& at, const std::string& name) {
+        return at + '/' + pointer_segment(name);
+    }
+    // Its members come in the order of their names.
+    static const json& object(const json& value, const std::string& at) {
         if (!value.is_object()) refuse(at, "must be an object");
-        for (const auto& [name, member] : value.items()) {
-            each(name, member, at + '/' + escaped(name));
-        }
+        return value;
     }
 
     static std::vector<std::string> allowed(const json& list, const std::string& at) {
@@ -370,24 +346,13 @@ private:
     }
 
     static void read_types(Node& node, const json& value, const std::string& at) {
-        struct Name {
-            const char* name{};
-            JsonType type{};
-        };
-        constexpr std::array<Name, 7> names{{{"null", JsonType::null},
-                                             {"boolean", JsonType::boolean},
-                                             {"integer", JsonType::integer},
-                                             {"number", JsonType::number},
-                                             {"string", JsonType::string},
-                                             {"array", JsonType::array},
-                                             {"object", JsonType::object}}};
         const json list = value.is_array() ? value : json::array({value});
         if (list.empty()) refuse(at, "must name at least one type");
         for (const auto& each : list) {
-            const auto found =
-                std::ranges::find_if(names, [&](const Name& name) { return each == name.name; });
-            if (found == names.end()) refuse(at, "names an unknown type");
-            node.types = static_cast<std::uint8_t>(node.types | static_cast<unsigned>(found->type));
+            const auto found = std::ranges::find_if(json_type_names,
+                                                    [&](const char* name) { return each == name; });
+            if (found == json_type_names.end()) refuse(at, "names an unknown type");
+            node.types |= static_cast<std::uint8_t>(1U << (found - json_type_names.begin()));
         }
     }
 

@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <variant>
 
+#include "api/json/json.h"
 #include "api/json/json_canonical.h"
 #include "api/json/json_schema.h"
 #include "api/json/json_schema_node.h"
@@ -43,12 +44,10 @@ std::uint8_t types_of(const json& value) {
 }
 
 std::string names_of(std::uint8_t types) {
-    constexpr const char* names[] = {"null",   "boolean", "integer", "number",
-                                     "string", "array",   "object"};
     std::string text;
-    for (unsigned bit = 0; bit < 7; ++bit) {
+    for (unsigned bit = 0; bit < json_type_names.size(); ++bit) {
         if ((types >> bit & 1U) != 0)
-            text += (text.empty() ? "" : " or ") + std::string(names[bit]);
+            text += (text.empty() ? "" : " or ") + std::string(json_type_names.at(bit));
     }
     return text;
 }
@@ -88,30 +87,23 @@ public:
     }
 
 private:
-    // Goes down one level of the value, or one schema.
-    class Deeper {
-    public:
-        explicit Deeper(Judge& judge) : judge_(judge) {
-            if (++judge_.deep_ > deep_max)
-                throw EffortSpent{
-                    "cannot be validated: the schema or the value is too deep (more than 512 "
-                    "nested subschemas)"};
-        }
-        ~Deeper() { --judge_.deep_; }
-        Deeper(const Deeper&) = delete;
-        Deeper& operator=(const Deeper&) = delete;
-
-    private:
-        Judge& judge_;
-    };
-
     void spend(std::uint64_t effort) {
         if (!effort_.spend(effort)) throw EffortSpent{too_much_effort};
     }
 
     // `tells`: what does not fit is to be told, and not just asked.
     bool fits(const Node& node, const json& value, bool tells) {
-        const Deeper deeper(*this);
+        if (++deep_ > deep_max) {
+            throw EffortSpent{
+                "cannot be validated: the schema or the value is too deep (more than 512 nested "
+                "subschemas)"};
+        }
+        const bool good = fits_keywords(node, value, tells);
+        --deep_;
+        return good;
+    }
+
+    bool fits_keywords(const Node& node, const json& value, bool tells) {
         spend(10);
         if (node.constant) return *node.constant || no(tells, "is not allowed");
         bool good = fits_itself(node, value, tells);
@@ -159,21 +151,18 @@ private:
         return at->second;
     }
 
+    // The reason for a bound that is not met is `rule`, followed by the bound.
+    template <class Number>
+    bool meets(bool is_met, const char* rule, Number bound, bool tells) {
+        return is_met || no(tells, [&] { return rule + shown(static_cast<long double>(bound)); });
+    }
+
     bool fits_number(const Node::OfNumber& rules, const json& value, bool tells) {
         const auto number = value.get<long double>();
-        bool good = true;
-        if (number < rules.minimum) {
-            good = no(tells, [&] { return "must be at least " + shown(rules.minimum); });
-        }
-        if (number > rules.maximum) {
-            good = no(tells, [&] { return "must be at most " + shown(rules.maximum); });
-        }
-        if (number <= rules.above) {
-            good = no(tells, [&] { return "must be greater than " + shown(rules.above); });
-        }
-        if (number >= rules.below) {
-            good = no(tells, [&] { return "must be less than " + shown(rules.below); });
-        }
+        bool good = meets(number >= rules.minimum, "must be at least ", rules.minimum, tells);
+        good &= meets(number <= rules.maximum, "must be at most ", rules.maximum, tells);
+        good &= meets(number > rules.above, "must be greater than ", rules.above, tells);
+        good &= meets(number < rules.below, "must be less than ", rules.below, tells);
         if (rules.multiple) {
             spend(30);
             if (!is_multiple(decimal_of(value), rules.multiple->of)) {
@@ -188,16 +177,9 @@ private:
         bool good = true;
         if (rules.length_min > 0 || rules.length_max < text.size()) {
             const std::uint64_t length = count_characters(text);
-            if (length < rules.length_min) {
-                good = no(tells, [&] {
-                    return "must have a length of at least " + std::to_string(rules.length_min);
-                });
-            }
-            if (length > rules.length_max) {
-                good = no(tells, [&] {
-                    return "must have a length of at most " + std::to_string(rules.length_max);
-                });
-            }
+            const std::uint64_t least = rules.length_min, most = rules.length_max;
+            good &= meets(length >= least, "must have a length of at least ", least, tells);
+            good &= meets(length <= most, "must have a length of at most ", most, tells);
         }
         if (rules.pattern && !is_found(*rules.pattern, text)) {
             good = no(tells, "must match the pattern");
@@ -214,17 +196,9 @@ private:
 
     bool fits_array(const Node::OfArray& rules, const json& value, bool tells) {
         const std::uint64_t size = value.size();
-        bool good = true;
-        if (size < rules.items_min) {
-            good = no(tells, [&] {
-                return "has too few items; the minimum is " + std::to_string(rules.items_min);
-            });
-        }
-        if (size > rules.items_max) {
-            good = no(tells, [&] {
-                return "has too many items; the maximum is " + std::to_string(rules.items_max);
-            });
-        }
+        const std::uint64_t least = rules.items_min, most = rules.items_max;
+        bool good = meets(size >= least, "has too few items; the minimum is ", least, tells);
+        good &= meets(size <= most, "has too many items; the maximum is ", most, tells);
         for (std::size_t i = 0; i < size && (good || (tells && !has_told_all())); ++i) {
             const bool in_prefix = i < rules.prefix_items.size();
             const Node::To to = in_prefix ? rules.prefix_items[i] : rules.items;
@@ -259,19 +233,9 @@ private:
 
     bool fits_object(const Node::OfObject& rules, const json& value, bool tells) {
         const std::uint64_t size = value.size();
-        bool good = true;
-        if (size < rules.members_min) {
-            good = no(tells, [&] {
-                return "has too few properties; the minimum is " +
-                       std::to_string(rules.members_min);
-            });
-        }
-        if (size > rules.members_max) {
-            good = no(tells, [&] {
-                return "has too many properties; the maximum is " +
-                       std::to_string(rules.members_max);
-            });
-        }
+        const std::uint64_t least = rules.members_min, most = rules.members_max;
+        bool good = meets(size >= least, "has too few properties; the minimum is ", least, tells);
+        good &= meets(size <= most, "has too many properties; the maximum is ", most, tells);
         const auto goes_on = [&] { return good || (tells && !has_told_all()); };
         for (const auto& name : rules.required) {
             if (!goes_on()) break;
@@ -398,14 +362,10 @@ private:
     std::string pointer() const {
         std::string text;
         for (const Step& step : way_) {
-            text += '/';
-            if (step.name == nullptr) {
-                text += std::to_string(step.index);
-                continue;
-            }
-            // More would not be shown.
-            for (const char c : std::string_view(*step.name).substr(0, shown_max + 1))
-                text += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
+            // More of a name would not be shown.
+            text +=
+                '/' + (step.name != nullptr ? pointer_segment(step.name->substr(0, shown_max + 1))
+                                            : std::to_string(step.index));
         }
         return shortened(text);
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <limits>
 #include <memory>
@@ -23,6 +24,10 @@ enum class JsonType : std::uint8_t {
     array = 32,
     object = 64
 };
+
+// The names are in the order of the bits.
+inline constexpr std::array json_type_names{"null",   "boolean", "integer", "number",
+                                            "string", "array",   "object"};
 
 // A schema within a schema. Others that it names belong to the whole, and may name it in turn.
 // Most have one or two keywords, so each group of keywords takes memory only where it is used.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/json/json.h"
+#include "statemachine/rows/row_measure.h"
 
 namespace gavel::api {
 
@@ -78,6 +79,9 @@ void SchemaBook::keep(const core::Gateway::Schemas& schemas, const Schema& schem
                       const std::shared_ptr<Read>& read) {
     const std::size_t bytes =
         sizeof(Read) + (read->schema ? read->schema->bytes() : read->schema.error().why.size());
+    std::size_t bytes_max = extra_bytes;
+    for (const auto& one : *schemas)
+        bytes_max += statemachine::compiled_bytes_per_schema_byte * one->text.size();
     const std::lock_guard guard(mutex_);
     if (kept_.contains(schema.revision)) return;  // Another thread was quicker.
     const auto newest =
@@ -90,7 +94,7 @@ void SchemaBook::keep(const core::Gateway::Schemas& schemas, const Schema& schem
         if (is_replaced) kept_bytes_ -= kept.bytes;
         return is_replaced;
     });
-    while (!kept_.empty() && kept_bytes_ + bytes > bytes_max_) {
+    while (!kept_.empty() && kept_bytes_ + bytes > bytes_max) {
         const auto idlest = std::ranges::min_element(
             kept_, {}, [](const auto& one) { return one.second.last_use; });
         kept_bytes_ -= idlest->second.bytes;

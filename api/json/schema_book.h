@@ -41,10 +41,9 @@ public:
     // What the last value took that was judged by it; 0 when that is not known.
     std::uint64_t last_effort(const statemachine::Schema& schema) const;
 
-    // Of memory. Fields without patterns take up to four times their text, and the state has room
-    // for 64 MiB of text.
-    static constexpr std::size_t kept_bytes_max = 256 << 20;
-    explicit SchemaBook(std::size_t bytes_max = kept_bytes_max) : bytes_max_(bytes_max) {}
+    // The book takes the memory that the state counts for its compiled schemas, and this much more.
+    // Schemas with long patterns may have to be compiled again.
+    static constexpr std::size_t extra_bytes = 16 << 20;
     std::size_t kept_bytes() const;
 
 private:
@@ -65,7 +64,6 @@ private:
     void keep(const core::Gateway::Schemas& schemas, const statemachine::Schema& schema,
               const std::shared_ptr<Read>& read);
 
-    const std::size_t bytes_max_;
     mutable std::mutex mutex_;
     std::map<statemachine::Revision, Kept> kept_;
     std::uint64_t uses_ = 0;

@@ -5,13 +5,10 @@
 
 #include "api/access/authorisation.h"
 #include "api/access/documents.h"
-#include "api/access/identity_limits.h"
 #include "api/access/permission_names.h"
-#include "api/access_alarms.h"
+#include "api/resources/health.h"
 #include "api/resources/resources.h"
-#include "api/write/deduplication.h"
 #include "api/write/write.h"
-#include "base/address.h"
 
 namespace gavel::api {
 namespace {
@@ -32,11 +29,9 @@ struct PermissionQuery {
 Result<PermissionQuery, Problem> parse_permission_query(const Call& call) {
     using statemachine::Permission;
     PermissionQuery question;
-    if (const auto* identity = call.parameters.find("identity")) {
-        if (const auto invalid = check_access_name(*identity))
-            return bad_parameter("identity", invalid->why);
-        question.identity = *identity;
-    }
+    RequestReader request(call);
+    question.identity = request.text("identity", check_access_name);
+    if (request.problem()) return *request.problem();
     const auto* word = call.parameters.find("realm");
     const auto realm = word != nullptr ? parse_realm(*word) : std::nullopt;
     if (!realm) return bad_parameter("realm", "must be config, locks or members");
@@ -46,17 +41,15 @@ Result<PermissionQuery, Problem> parse_permission_query(const Call& call) {
         return bad_parameter("verb",
                              "for " + *word + ", must be " + describe_verbs(verbs_of(*realm)));
     }
-    const auto* given = call.parameters.find("name");
-    const std::string name = given != nullptr ? *given : "";
     const NameCheck check =
         *realm == statemachine::Realm::config ? check_key_prefix : check_lock_prefix;
-    if (const auto invalid = check(name)) return bad_parameter("name", invalid->why);
+    const std::string name = request.text("name", check).value_or("");
     const bool is_prefix = name.empty() || name.ends_with('/') ||
                            verbs == statemachine::verb::quota ||
                            verbs == statemachine::verb::schema;
     question.need = {is_prefix ? Permission::Kind::prefix : Permission::Kind::name, *realm, verbs,
                      name};
-    return question;
+    return request.result(std::move(question));
 }
 
 struct PermissionLookup {
@@ -85,10 +78,11 @@ Response permission_response(const Call& call, const PermissionQuery& question,
     json.open('{').text("identity", name).flag("allowed", grant.has_value());
     if (!grant) {
         json.text("detail", name + " lacks the permission " +
-                                describe_missing_right(*found.rights->denial({&need, 1}, 0)));
+                                describe_missing_right(*found.rights->denial({&need, 1})));
     } else {
         json.text("policy", grant->policy->name);
-        if (grant->rule != nullptr) write_rule(json.key("rule"), *grant->rule);
+        if (grant->rule != nullptr)
+            write_rule(json.key("rule"), found.rights->expand(*grant->rule));
     }
     return json_response(
         200,
@@ -123,7 +117,6 @@ void get_access(const CallPtr& call) {
 
 void enable_access(const CallPtr& call) {
     using statemachine::Denied;
-    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
     if (!call->auth.is_enforced) {
         if (!call->auth.credentials.transport.is_socket_operator) {
             return deny_request(call, problem_of(Denied{Denied::Why::not_at_socket}, {}));

@@ -1,10 +1,11 @@
+#include <ctime>
 #include <utility>
 
-#include <ctime>
 #include "api/access/authorisation.h"
-#include "api/access/request_slots.h"
+#include "api/access/limits.h"
 #include "api/metrics.h"
 #include "api/resources/resources.h"
+#include "base/hex.h"
 
 namespace gavel::api {
 namespace {
@@ -17,6 +18,14 @@ Response head() {
     return response;
 }
 
+// Only a complete backup gets the final chunk, so every HTTP client notices a cut download.
+std::shared_ptr<const std::string> as_http_chunk(const core::Backup::Piece& piece) {
+    std::string chunk;
+    if (!piece.bytes->empty()) chunk = hex(piece.bytes->size(), 8) + "\r\n" + *piece.bytes + "\r\n";
+    if (piece.last) chunk += "0\r\n\r\n";
+    return std::make_shared<const std::string>(std::move(chunk));
+}
+
 // One copy on its way to a client: the next piece is read when the last one has left, so a slow
 // client holds no more than one.
 class Copy : public std::enable_shared_from_this<Copy> {
@@ -24,12 +33,13 @@ public:
     Copy(CallPtr call, std::shared_ptr<core::Backup> backup, std::shared_ptr<void> place)
         : call_(std::move(call)), backup_(std::move(backup)), place_(std::move(place)) {}
 
-    // The head waits for the first piece: after it, a failure looks like an end to curl.
+    // The head waits for the first piece: after it, a failure can have no explanation.
     void start() { read(); }
 
 private:
     void begin_stream() {
         Response response = head();
+        response.add("Transfer-Encoding", "chunked");
         response.applied = backup_->applied();
         auto me = shared_from_this();
         call_->start_stream(std::move(response), {.on_gone = [me] { me->end(); },
@@ -39,11 +49,7 @@ private:
 
     void read() {
         if (backup_ == nullptr || std::exchange(reading_, true)) return;
-        if (was_last_) {
-            call_->services.metrics.backup_ended_at =
-                static_cast<std::uint64_t>(std::time(nullptr));
-            return end();
-        }
+        if (was_last_) return end();
         auto& mailbox = call_->services.mailbox;
         // It holds pages of the state: not for ever, however patient the client is.
         timer_ = mailbox.after(call_->services.options.backup_time,
@@ -57,8 +63,8 @@ private:
         reading_ = false;
         if (backup_ == nullptr) return;
         if (piece.bytes != nullptr && !std::exchange(has_begun_, true)) begin_stream();
-        // What is missing at the end is how the client knows.
-        if (piece.bytes == nullptr || recheck_access(*call_) || !call_->write_stream(piece.bytes))
+        if (piece.bytes == nullptr || recheck_access(*call_) ||
+            !call_->write_stream(as_http_chunk(piece)))
             end();
         was_last_ = piece.last;
     }
@@ -114,6 +120,13 @@ void get_backup(const CallPtr& call) {
                          back->respond(head());
                      });
     }
+    // The CLI verifies the digest, so it also notices a cut download behind an HTTP/1.0 proxy.
+    const std::string* agent = call->request.header("user-agent");
+    if (call->request.http_1_0 && (agent == nullptr || !agent->starts_with("gavel/"))) {
+        return respond(call, {ProblemCode::bad_header,
+                              "a backup requires HTTP/1.1, because HTTP/1.0 cannot report a cut "
+                              "download; with nginx, set proxy_http_version 1.1"});
+    }
     auto slot = take_slot(*call);
     if (!slot) return respond(call, slot.error());
     RequestSlot place = *std::move(slot);
@@ -123,6 +136,12 @@ void get_backup(const CallPtr& call) {
                                               std::uint64_t) {
               copy(back, applied, timeout, place);
           });
+}
+
+// Only the client knows whether a backup has reached a disk.
+void confirm_backup(const CallPtr& call) {
+    call->services.metrics.backup_ended_at = static_cast<std::uint64_t>(std::time(nullptr));
+    call->respond(Response{.status = 204});
 }
 
 }  // namespace gavel::api

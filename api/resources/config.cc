@@ -1,18 +1,20 @@
-#include <algorithm>
 #include <utility>
 
 #include "api/durations.h"
 #include "api/etag.h"
 #include "api/names.h"
 #include "api/numbers.h"
+#include "api/preconditions.h"
 #include "api/resources/guard.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
+#include "api/write/validation.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
 #include "base/str_append.h"
-#include "statemachine/access/required_permissions.h"
+#include "statemachine/access/rights.h"
+#include "statemachine/keys/keys.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -25,20 +27,16 @@ using statemachine::Revision;
 
 constexpr std::string_view default_content_type = "application/octet-stream";
 
-Result<statemachine::Precondition, Problem> precondition_of(const Call& call) {
-    auto condition =
-        parse_precondition(call.request.header("if-match"), call.request.header("if-none-match"));
-    if (!condition) return Problem{ProblemCode::bad_header, condition.error().why};
-    return *std::move(condition);
-}
-
 Result<statemachine::PutKey, Problem> parse_put(Call& call) {
-    static_assert(fields_of<statemachine::PutKey> == 9);
+    static_assert(fields_of<statemachine::PutKey> == 10);
     statemachine::PutKey command;
     const auto* type = call.request.header("content-type");
     // Generated clients send the wildcard, which is no type.
     const bool has_type = type != nullptr && !type->empty() && *type != "*/*";
     command.content_type = has_type ? *type : default_content_type;
+    // This is what curl -d and urllib send when their user states no type.
+    if (!has_type || *type == "application/x-www-form-urlencoded")
+        command.form = statemachine::ValueForm::json;
     if (const auto unfit = check_content_type(command.content_type)) {
         return Problem{ProblemCode::bad_header, "Content-Type: " + unfit->why};
     }
@@ -46,26 +44,18 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
     if (body.size() > statemachine::value_bytes_max) {
         return Problem{ProblemCode::body_too_large, "a value must not exceed 1 MiB"};
     }
-    if (is_json_type(command.content_type) && !is_json(body)) {
+    if (const auto invalid = is_json_type(command.content_type) ? check_json(body) : std::nullopt) {
         return Problem{ProblemCode::value_not_json,
-                       std::string("Content-Type declares JSON, but the body is ") +
-                           (body.empty() ? "missing" : "not valid JSON")};
+                       "the content type is JSON, but the value " + invalid->why};
     }
-    auto condition = precondition_of(call);
-    if (!condition) return condition.error();
-    command.precondition = *std::move(condition);
-    auto guard = guard_of(call);
-    if (!guard) return guard.error();
-    command.guard = *std::move(guard);
-    if (const auto* session = call.parameters.find("session")) {
-        const auto id = parse_session_id(*session);
-        if (!id || *id == 0) return bad_parameter("session", "must be a session ID such as s123");
-        command.session = *id;
-    }
-    auto note = note_of(call);
-    if (!note) return note.error();
-    command.author = std::move(note->author);
-    command.reason = std::move(note->reason);
+    RequestReader request(call);
+    command.precondition = request.take(precondition_of(call));
+    command.guard = request.take(guard_of(call));
+    command.session = request.session().value_or(0);
+    Note note = request.take(note_of(call));
+    if (request.problem()) return *request.problem();
+    command.author = std::move(note.author);
+    command.reason = std::move(note.reason);
     command.key = call.name;
     command.value = Bytes(std::exchange(body, {}));
     return command;
@@ -74,34 +64,86 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
 Response was_put(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::KeyPut> == 2);
     const auto* put = std::get_if<statemachine::KeyPut>(&executed.outcome);
+    if (std::holds_alternative<statemachine::PreconditionFailed>(executed.outcome) &&
+        call.request.header("if-match") == nullptr &&
+        call.request.header("if-none-match") == nullptr) {
+        const Problem problem{ProblemCode::key_not_ephemeral,
+                              call.name +
+                                  " is an ordinary key, which the end of the session would "
+                                  "delete; delete it first, or send If-Match"};
+        return problem_response(call, refusal(call, executed, problem));
+    }
     if (put == nullptr) return problem_response(call, refusal(call, executed));
     JsonWriter json;
     json.reserve(call.name.size() + 80);
     json.open('{').text("key", call.name).number("revision", executed.revision);
     json.number("version", put->version).close('}');
     auto response = json_response(put->created ? 201 : 200, json.take());
-    str_append(response.fields, "ETag: \"", DecimalText(executed.revision), "\"\r\n");
+    str_append(response.fields, "ETag: \"", executed.revision, "\"\r\n");
     return response;
 }
 
-Response was_deleted(const Call& call, const core::Executed& executed) {
+// Returns nothing if the outcome is a refusal.
+std::optional<Response> deletion_response(const Call& call, const statemachine::Outcome& outcome,
+                                          Revision revision, bool is_dry_run) {
     static_assert(fields_of<statemachine::KeyDeleted> == 0);
     static_assert(fields_of<statemachine::PrefixDeleted> == 1);
-    const auto* all = std::get_if<statemachine::PrefixDeleted>(&executed.outcome);
-    if (all == nullptr && !std::holds_alternative<statemachine::KeyDeleted>(executed.outcome)) {
-        return problem_response(call, refusal(call, executed));
-    }
+    const auto* all = std::get_if<statemachine::PrefixDeleted>(&outcome);
+    if (all == nullptr && !std::holds_alternative<statemachine::KeyDeleted>(outcome))
+        return std::nullopt;
     JsonWriter json;
-    json.open('{').text("key", call.name).number("revision", executed.revision);
+    json.open('{');
+    if (is_dry_run) json.flag("dry_run", true);
+    json.text("key", call.name).number("revision", revision);
     if (all != nullptr) json.number("deleted", all->count);
     return json_response(200, json.close('}').take());
 }
 
+Response was_deleted(const Call& call, const core::Executed& executed) {
+    auto response = deletion_response(call, executed.outcome, executed.revision, false);
+    return response ? *std::move(response) : problem_response(call, refusal(call, executed));
+}
+
+void would_be_deleted(const CallPtr& call, const statemachine::Applied& applied) {
+    auto response = deletion_response(*call, applied.outcome, applied.revision, true);
+    response ? call->respond(*std::move(response)) : respond(call, to_problem(applied.outcome));
+}
+
+Result<statemachine::Command, Problem> parse_delete(const Call& call) {
+    static_assert(fields_of<statemachine::DeleteKey> == 5);
+    static_assert(fields_of<statemachine::DeletePrefix> == 4);
+    RequestReader request(call);
+    auto condition = request.take(precondition_of(call));
+    auto guard = request.take(guard_of(call));
+    Note note = request.take(note_of(call));
+    const bool recursive = request.permission("recursive");
+    if (request.problem()) return *request.problem();
+    if (!recursive && statemachine::names_a_tree(call.name))
+        return Problem{ProblemCode::bad_name,
+                       "key: names a tree of keys, so recursive must be true"};
+    if (!recursive) {
+        return statemachine::Command(statemachine::DeleteKey{.key = call.name,
+                                                             .author = std::move(note.author),
+                                                             .precondition = std::move(condition),
+                                                             .guard = std::move(guard),
+                                                             .reason = std::move(note.reason)});
+    }
+    // What a condition is about is one key.
+    if (condition.kind != statemachine::Precondition::Kind::none) {
+        return Problem{ProblemCode::bad_header,
+                       "a recursive delete does not support If-Match or If-None-Match"};
+    }
+    return statemachine::Command(statemachine::DeletePrefix{.key = call.name,
+                                                            .author = std::move(note.author),
+                                                            .guard = std::move(guard),
+                                                            .reason = std::move(note.reason)});
+}
+
 }  // namespace
 
-void write_item(JsonWriter& json, const KeyValue& value) {
+void write_item(JsonWriter& json, const KeyValue& value, Values values) {
     json.open('{');
-    write_item_members(json, value, Values::with);
+    write_item_members(json, value, values);
     json.close('}');
 }
 
@@ -124,29 +166,9 @@ void write_item_members(JsonWriter& json, const KeyValue& value, Values values) 
     }
 }
 
-Result<KeyConditions, Problem> key_conditions(const Call& call) {
-    KeyConditions conditions;
-    const auto read = [&](std::string_view name,
-                          std::optional<EntityTags>& into) -> std::optional<Problem> {
-        const auto* text = call.request.header(name);
-        if (text == nullptr) return std::nullopt;
-        auto tags = parse_entity_tags(*text);
-        if (!tags)
-            return Problem{ProblemCode::bad_header, std::string(name) + ": " + tags.error().why};
-        into = *std::move(tags);
-        return std::nullopt;
-    };
-    if (auto problem = read("if-match", conditions.if_match)) return *std::move(problem);
-    if (auto problem = read("if-none-match", conditions.if_none_match)) return *std::move(problem);
-    const auto meta = call.parameters.flag("meta");
-    if (!meta) return meta.error();
-    conditions.meta = *meta;
-    return conditions;
-}
-
 bool KeyConditions::is_unchanged(const Ptr<KeyValue>& value) const {
-    return value != nullptr && (!if_match || if_match->matches_strongly(value->modified)) &&
-           if_none_match && if_none_match->matches_weakly(value->modified);
+    return value != nullptr && (!if_match || holds(*if_match, value->modified)) && if_none_match &&
+           !holds(*if_none_match, value->modified);
 }
 
 Response key_response(const Call& call, const Ptr<KeyValue>& value,
@@ -158,17 +180,15 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
             call, to_problem(conditions.if_match ? Outcome(statemachine::PreconditionFailed{})
                                                  : Outcome(statemachine::KeyNotFound{})));
     }
-    if (conditions.if_match && !conditions.if_match->matches_strongly(value->modified)) {
+    if (conditions.if_match && !holds(*conditions.if_match, value->modified))
         return problem_response(call,
-                                to_problem(statemachine::Outcome(
-                                    statemachine::PreconditionFailed{.present = value->modified})));
-    }
+                                to_problem(statemachine::PreconditionFailed{value->modified}));
     Response response;
     response.fields.reserve(320);  // All of them fit, unless a text is long.
-    str_append(response.fields, "ETag: \"", DecimalText(value->modified), "\"\r\nLast-Modified: ");
+    str_append(response.fields, "ETag: \"", value->modified, "\"\r\nLast-Modified: ");
     append_http_date(response.fields, value->modified_at);
-    str_append(response.fields, "\r\nGavel-Create-Revision: ", DecimalText(value->created),
-               "\r\nGavel-Version: ", DecimalText(value->version), "\r\n");
+    str_append(response.fields, "\r\nGavel-Create-Revision: ", value->created,
+               "\r\nGavel-Version: ", value->version, "\r\n");
     if (!value->author.empty()) response.add("Gavel-Author", value->author);
     if (!value->identity.empty()) response.add("Gavel-Identity", value->identity);
     if (value->session != 0) response.add("Gavel-Session", session_id(value->session));
@@ -180,7 +200,7 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
     }
     if (conditions.meta) {
         JsonWriter json;
-        write_item(json, *value);
+        write_item(json, *value, values_for(call.parameters));
         response.add("Content-Type", "application/json");
         response.body = json.take();
         return response;
@@ -193,6 +213,17 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
 }
 
 namespace {
+
+template <class Parse>
+Result<std::optional<statemachine::Precondition>, Problem> tags_in(const Call& call,
+                                                                   std::string_view header,
+                                                                   Parse parse) {
+    const auto* text = call.request.header(header);
+    if (text == nullptr) return std::nullopt;
+    auto tags = parse(*text);
+    if (tags) return std::optional(*std::move(tags));
+    return Problem{ProblemCode::bad_header, std::string(header) + ": " + tags.error().why};
+}
 
 struct KeyAsked {
     statemachine::KeyAt at{};
@@ -235,26 +266,21 @@ Problem in_the_future(Revision asked, Revision newest) {
 }
 
 void get_key(const CallPtr& call) {
-    auto conditions = key_conditions(*call);
-    if (!conditions) return respond(call, conditions.error());
-    const auto options = read_options(*call);
-    if (!options) return respond(call, options.error());
-    const auto wait = call->parameters.duration("wait", call->services.options.wait_max);
-    if (!wait) return respond(call, wait.error());
-    const auto revision = call->parameters.number("revision");
-    if (!revision) return respond(call, revision.error());
-    if (*revision) {
-        if (*wait) return respond(call, bad_parameter("wait", "cannot be combined with revision"));
-        return get_past_key(call, *options, *std::move(conditions), **revision);
-    }
-    if (wait->value_or(std::chrono::milliseconds(0)).count() > 0 && conditions->if_none_match) {
-        return wait_for_key(call, *options, **wait);
-    }
-    core::ReadOptions of_key = *options;
-    of_key.key = call->name;
+    RequestReader request(*call);
+    KeyConditions conditions{request.take(tags_in(*call, "if-match", parse_if_match)),
+                             request.take(tags_in(*call, "if-none-match", parse_if_none_match)),
+                             request.flag("meta")};
+    const core::ReadOptions options = request.take(read_options(*call));
+    const auto wait = request.duration("wait", {}, call->services.options.wait_max);
+    const auto revision = request.number("revision");
+    if (revision && wait) request.reject("wait", "cannot be combined with revision");
+    if (request.problem()) return respond(call, *request.problem());
+    if (revision) return get_past_key(call, options, std::move(conditions), *revision);
+    if (wait && wait->count() > 0 && conditions.if_none_match)
+        return wait_for_key(call, options, conditions, *wait);
     read(
-        call, of_key,
-        [call, conditions = *std::move(conditions)](const Machine& state) {
+        call, options,
+        [call, conditions = std::move(conditions)](const Machine& state) {
             return KeyAsked{.at = {state.key(call->name), true}, .conditions = conditions};
         },
         [](const Call& back, const KeyAsked& asked) {
@@ -263,42 +289,20 @@ void get_key(const CallPtr& call) {
 }
 
 void put_key(const CallPtr& call) {
-    auto command = parse_put(*call);
-    if (!command) return respond(call, command.error());
-    execute(call, *std::move(command), was_put);
+    auto put = parse_put(*call);
+    if (!put) return respond(call, put.error());
+    statemachine::Command command = *std::move(put);
+    if (const auto problem = set_value_forms(*call, command)) return respond(call, *problem);
+    execute(call, std::move(command), was_put);
 }
 
 void delete_key(const CallPtr& call) {
-    static_assert(fields_of<statemachine::DeleteKey> == 5);
-    static_assert(fields_of<statemachine::DeletePrefix> == 4);
-    auto condition = precondition_of(*call);
-    if (!condition) return respond(call, condition.error());
-    auto guard = guard_of(*call);
-    if (!guard) return respond(call, guard.error());
-    auto note = note_of(*call);
-    if (!note) return respond(call, note.error());
-    const auto recursive = call->parameters.permission("recursive");
-    if (!recursive) return respond(call, recursive.error());
-    if (!*recursive) {
-        return execute(call,
-                       statemachine::DeleteKey{.key = call->name,
-                                               .author = std::move(note->author),
-                                               .precondition = *std::move(condition),
-                                               .guard = *std::move(guard),
-                                               .reason = std::move(note->reason)},
-                       was_deleted);
-    }
-    // What a condition is about is one key.
-    if (condition->kind != statemachine::Precondition::Kind::none) {
-        return respond(call, {ProblemCode::bad_header,
-                              "a recursive delete does not support If-Match or If-None-Match"});
-    }
-    execute(call,
-            statemachine::DeletePrefix{.key = call->name,
-                                       .author = std::move(note->author),
-                                       .guard = *std::move(guard),
-                                       .reason = std::move(note->reason)},
-            was_deleted);
+    RequestReader request(*call);
+    auto command = request.take(parse_delete(*call));
+    const bool dry_run = request.flag("dry_run");
+    if (request.problem()) return respond(call, *request.problem());
+    if (dry_run) return preview(call, std::move(command), would_be_deleted);
+    execute(call, std::move(command), was_deleted);
 }
 
 }  // namespace gavel::api

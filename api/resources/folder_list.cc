@@ -1,9 +1,7 @@
 // This handler lists one level of the key tree, for GET /v1/config?delimiter=/.
 
-#include <algorithm>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "api/access/authorisation.h"
@@ -57,13 +55,6 @@ std::string position_after(const std::string& name, std::string_view prefix) {
     return folder.empty() ? name : folder + '\xff';
 }
 
-Ptr<KeyValue> first_key_in(const Machine& state, const statemachine::NameRange& range,
-                           const std::string& after) {
-    if (!range.is_prefix) return range.text > after ? state.key(range.text) : nullptr;
-    const auto found = state.keys(range.text, after, 1);
-    return found.empty() ? nullptr : found.front();
-}
-
 FolderListing read_folder(const Machine& state, const statemachine::Rights& rights,
                           const std::string& prefix, const Page& page) {
     constexpr auto config = statemachine::Realm::config;
@@ -112,19 +103,24 @@ Response folder_response(const Call& call, const FolderListing& listing) {
 
 }  // namespace
 
+Ptr<KeyValue> first_key_in(const Machine& state, const statemachine::NameRange& range,
+                           const std::string& after) {
+    if (!range.is_prefix) return range.text > after ? state.key(range.text) : nullptr;
+    const auto found = state.keys(range.text, after, 1);
+    return found.empty() ? nullptr : found.front();
+}
+
 void list_folder(const CallPtr& call) {
+    RequestReader request(*call);
     if (*call->parameters.find("delimiter") != "/")
-        return respond(call, bad_parameter("delimiter", "must be / or omitted"));
+        request.reject("delimiter", "must be / or omitted");
     if (call->parameters.find("revision") != nullptr)
-        return respond(call, bad_parameter("revision", "cannot be combined with delimiter"));
-    const auto prefix = prefix_of(*call, check_key_prefix);
-    if (!prefix) return respond(call, prefix.error());
-    const auto page = page_of_names(*call, *prefix);
-    if (!page) return respond(call, page.error());
-    const auto keys_only = call->parameters.flag("keys_only");
-    if (!keys_only) return respond(call, keys_only.error());
-    const auto list = [prefix = *prefix, page = *page,
-                       keys_only = *keys_only](const CallPtr& allowed) {
+        request.reject("revision", "cannot be combined with delimiter");
+    const std::string prefix = request.text("prefix", check_key_prefix).value_or("");
+    const Page page = request.take(page_of_names(*call, prefix));
+    const bool keys_only = request.flag("keys_only");
+    if (request.problem()) return respond(call, *request.problem());
+    const auto list = [prefix, page, keys_only](const CallPtr& allowed) {
         const auto take = [=](const Machine& state) {
             FolderListing listing =
                 read_folder(state, *rights_in(state, allowed->auth), prefix, page);
@@ -135,7 +131,7 @@ void list_folder(const CallPtr& call) {
     };
     require_rights(call,
                    {{statemachine::Permission::Kind::some, statemachine::Realm::config,
-                     statemachine::verb::read, *prefix}},
+                     statemachine::verb::read, prefix}},
                    list);
 }
 

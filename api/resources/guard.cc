@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/numbers.h"
+#include "api/text.h"
 #include "base/exhaustive.h"
 
 namespace gavel::api {
@@ -16,19 +17,13 @@ bool stands_for_itself(char c) {
            marks.find(c) != std::string_view::npos;
 }
 
-std::string_view without_blanks(std::string_view text) {
-    constexpr std::string_view blanks = " \t";
-    text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-    return text.substr(0, text.find_last_not_of(blanks) + 1);
-}
-
 // token=N, and perhaps session=S, each once.
 std::optional<Unfit> read_parameters(std::string_view text, statemachine::Guard& into) {
     constexpr std::string_view token_is = "token=", session_is = "session=";
     std::optional<std::uint64_t> token;
     for (bool more = true; more;) {
         const auto end = text.find(';');
-        const auto one = without_blanks(text.substr(0, end));
+        const auto one = trimmed(text.substr(0, end));
         more = end != std::string_view::npos;
         if (more) text.remove_prefix(end + 1);
         if (one.starts_with(token_is) && !token) {
@@ -51,16 +46,16 @@ std::optional<Unfit> read_parameters(std::string_view text, statemachine::Guard&
 }  // namespace
 
 Result<statemachine::Guard, Unfit> parse_guard(std::string_view text) {
-    static_assert(fields_of<statemachine::Guard> == 3);
+    static_assert(fields_of<statemachine::Guard> == 4);
     const auto semicolon = text.find(';');
     if (semicolon == std::string_view::npos) {
         return Unfit{"must have the form NAME;token=N; the fencing token is missing"};
     }
-    const auto encoded = without_blanks(text.substr(0, semicolon));
+    const auto encoded = trimmed(text.substr(0, semicolon));
     if (!std::ranges::all_of(encoded, stands_for_itself)) {
         return Unfit{"the lock name contains a character that must be percent-encoded"};
     }
-    auto name = decode_lock_name(encoded);
+    auto name = decode_name(encoded, check_lock_name);
     if (!name) return Unfit{"the lock name " + name.error().why};
 
     statemachine::Guard guard{.lock = *std::move(name)};
@@ -70,9 +65,20 @@ Result<statemachine::Guard, Unfit> parse_guard(std::string_view text) {
 
 Result<std::optional<statemachine::Guard>, Problem> guard_of(const Call& call) {
     const auto* text = call.request.header("gavel-lock");
+    const auto* count = call.request.header("if-locks-held");
+    if (text == nullptr && count != nullptr)
+        return Problem{ProblemCode::bad_header, "If-Locks-Held requires Gavel-Lock"};
     if (text == nullptr) return std::optional<statemachine::Guard>();
     auto guard = parse_guard(*text);
     if (!guard) return Problem{ProblemCode::bad_header, "Gavel-Lock: " + guard.error().why};
+    if (count != nullptr) {
+        const auto held = parse_number(*count);
+        if (!held || *held == 0)
+            return Problem{ProblemCode::bad_header, "If-Locks-Held must be a positive integer"};
+        // Clients send it by themselves, so it must not fail during an upgrade.
+        if (call.services.gateway.level() >= statemachine::one_holder_level)
+            guard->locks_held = *held;
+    }
     return std::optional(*std::move(guard));
 }
 

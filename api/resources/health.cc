@@ -1,16 +1,15 @@
-// This handler reports the findings of `gavel doctor`, as far as one member can see them.
-
 #include "api/resources/health.h"
 
 #include <algorithm>
 #include <deque>
-#include <utility>
 
 #include "alarms/catalogue.h"
 #include "alarms/queries.h"
 #include "api/durations.h"
 #include "api/resources/resources.h"
+#include "base/address.h"
 #include "doctor/health_check.h"
+#include "statemachine/access/access_state.h"
 
 namespace gavel::api {
 namespace {
@@ -65,14 +64,12 @@ MemberStatus member_status_from(const core::MemberView& view, const core::Condit
 }
 
 MemberStatus own_member_status(const Call& call, const core::Status& status) {
-    const auto own = std::ranges::find(status.members, status.member_id,
-                                       [](const core::MemberView& each) { return each.member.id; });
-    const core::MemberView view{
-        .member = {.id = status.member_id, .name = status.name},
-        .client_address = own != status.members.end() ? own->client_address : "",
-        .version = status.version,
-        .newest_level = statemachine::newest_level,
-        .marked = status.marked};
+    const auto* own = view_of_member(status, status.member_id);
+    const core::MemberView view{.member = {.id = status.member_id, .name = status.name},
+                                .client_address = own != nullptr ? own->client_address : "",
+                                .version = status.version,
+                                .newest_level = statemachine::newest_level,
+                                .marked = status.marked};
     MemberStatus member_status =
         member_status_from(view, {status.ready, status.leader_id, status.format_level,
                                   status.compared, status.log_bytes, status.log_bytes_max,
@@ -188,6 +185,27 @@ void get_health(const CallPtr& call) {
         if (status.lacks_state) return problem_response(back, lack_of_state());
         return json_response(200, health_json(back, status));
     });
+}
+
+std::string first_unprotected_member(const core::Status& status, bool peers_need_tls) {
+    if (peers_need_tls) return {};
+    for (const core::MemberView& view : status.members) {
+        const auto address = parse_address(view.member.peer_address);
+        if (!address || !is_loopback(*address)) return view.member.name;
+    }
+    return {};
+}
+
+std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessState>& access_state,
+                                 const core::Status& status, bool peers_need_tls) {
+    std::vector<Alarm> alarms;
+    if (!access_state->is_on() || access_state == statemachine::closed_access_state())
+        return alarms;
+    if (!access_state->is_narrowed())
+        alarms.push_back(make_alarm(AlarmCode::anonymous_unrestricted));
+    if (!first_unprotected_member(status, peers_need_tls).empty())
+        alarms.push_back(make_alarm(AlarmCode::peer_port_unprotected));
+    return alarms;
 }
 
 }  // namespace gavel::api

@@ -11,7 +11,7 @@
 #include "api/watch/event_text.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
-#include "statemachine/access/required_permissions.h"
+#include "statemachine/access/rights.h"
 
 namespace gavel::api {
 namespace {
@@ -56,9 +56,8 @@ Changes take_changes(const Machine& state, const std::string& key, std::optional
     return taken;
 }
 
-// Leaves what a watch could still be told, and the value that it would begin with.
-void keep_recent(const Machine& state, const std::string& key, Changes& taken) {
-    const Revision floor = state.globals().history_floor;
+// Leaves the changes after `floor`, and the value that was current then.
+void keep_readable(const Machine& state, const std::string& key, Revision floor, Changes& taken) {
     KeyChanges& past = taken.changes;
     auto old = std::ranges::find_if(past.changes,
                                     [floor](const auto& one) { return revision_of(one) <= floor; });
@@ -73,18 +72,18 @@ void keep_recent(const Machine& state, const std::string& key, Changes& taken) {
     taken.is_partial = true;
 }
 
-void write_change(JsonWriter& json, const KeyValue& put, bool keys_only) {
+void write_change(JsonWriter& json, const KeyValue& put, Values values) {
     static_assert(fields_of<KeyValue> == 14);
     json.open('{').text("kind", "put").number("revision", put.modified);
     json.number("version", put.version).text("time", format_time(put.modified_at));
     json.text("author", put.author).text("reason", put.reason);
     write_identity(json, put.identity);
     json.text("content_type", put.content_type);
-    if (!keys_only) write_value(json, put);
+    write_value(json, put, values);
     json.close('}');
 }
 
-void write_change(JsonWriter& json, const KeyDeletion& deletion, bool) {
+void write_change(JsonWriter& json, const KeyDeletion& deletion, Values) {
     static_assert(fields_of<KeyDeletion> == 7);
     json.open('{').text("kind", "delete").number("revision", deletion.revision);
     json.number("version", deletion.version).text("time", format_time(deletion.at));
@@ -93,52 +92,52 @@ void write_change(JsonWriter& json, const KeyDeletion& deletion, bool) {
     json.close('}');
 }
 
+Problem without_history(const std::string& key) {
+    return {ProblemCode::key_not_found, "no key is named '" + key + "', now or in the history"};
+}
+
 Response render_changes(const Call& call, const std::string& key, const Changes& read) {
     const auto& [changes, more, oldest, remembered] = read.changes;
-    if (!remembered) {
-        return problem_response(call, {ProblemCode::key_not_found,
-                                       "the key does not exist and has no retained history"});
-    }
+    if (!remembered) return problem_response(call, without_history(key));
     if (read.is_foreign) return problem_response(call, foreign_cursor());
     JsonWriter json;
     json.open('{').text("key", key).number("revision", read.applied);
     json.number("oldest_revision", oldest).key("changes").open('[');
     std::size_t count = 0;
     for (; count < changes.size() && json.size() < page_bytes_max; ++count) {
-        std::visit([&](const auto& change) { write_change(json, *change, read.keys_only); },
-                   changes[count]);
+        std::visit(
+            [&](const auto& change) {
+                write_change(json, *change, values_for(call.parameters, read.keys_only));
+            },
+            changes[count]);
     }
     const bool goes_on = more || count < changes.size();
     return end_page(json, call, goes_on ? std::to_string(revision_of(changes[count - 1])) : "");
 }
 
 void list_changes(const CallPtr& call, const std::string& key) {
-    const auto asked = page(*call);
-    if (!asked) return respond(call, asked.error());
-    const auto keys_only = call->parameters.flag("keys_only");
-    if (!keys_only) return respond(call, keys_only.error());
-    std::optional<Revision> before;
-    if (!asked->after.empty()) {
-        before = parse_number(asked->after);
-        if (!before) return respond(call, foreign_cursor());
-    }
+    RequestReader request(*call);
+    const Page paging = request.take(page(*call));
+    const bool keys_only = request.flag("keys_only");
+    if (request.problem()) return respond(call, *request.problem());
+    const auto before = parse_number(paging.after);
+    if (!paging.after.empty() && !before) return respond(call, foreign_cursor());
     if (before && *before > 0)
         call->auth.needs.push_back(
             history_permission(key, statemachine::Permission::Kind::name, *before - 1));
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     reach(call, *options, before.value_or(0),
-          [key, before, limit = asked->limit, keys_only = *keys_only](
-              const CallPtr& back, const core::ReadOptions& reached) {
+          [key, before, limit = paging.limit, keys_only](const CallPtr& back,
+                                                         const core::ReadOptions& reached) {
               read(
                   back, reached,
                   [back, key, before, limit, keys_only](const Machine& state) {
                       Changes taken = take_changes(state, key, before, limit);
                       taken.keys_only = keys_only;
-                      const auto rights = rights_in(state, back->auth);
-                      if (!rights->allows(statemachine::Realm::config, statemachine::verb::history,
-                                          key))
-                          keep_recent(state, key, taken);
+                      const Revision floor =
+                          rights_in(state, back->auth)->readable_from(key, false);
+                      if (floor != 0) keep_readable(state, key, floor, taken);
                       return taken;
                   },
                   [key](const Call& page, const Changes& changes) {
@@ -155,14 +154,16 @@ struct Pair {
     Revision to_revision{};
     Revision oldest{};
     Revision applied{};
+    bool is_remembered{};
 
     std::size_t bytes() const { return bytes_to_tell(from.value) + bytes_to_tell(to.value); }
 };
 
-void write_side(JsonWriter& json, std::string_view name, const Ptr<KeyValue>& value) {
+void write_side(JsonWriter& json, std::string_view name, const Ptr<KeyValue>& value,
+                Values values) {
     json.key(name);
     if (value) {
-        write_item(json, *value);
+        write_item(json, *value, values);
     } else {
         json.null();
     }
@@ -179,13 +180,14 @@ Response render_difference(const Call& call, const std::string& key, const Pair&
     if (!pair.from.known || !pair.to.known) {
         return problem_response(call, compacted(key, pair.oldest));
     }
+    if (!pair.is_remembered) return problem_response(call, without_history(key));
     const auto& from = pair.from.value;
     const auto& to = pair.to.value;
     JsonWriter json;
     json.open('{').text("key", key).number("from_revision", pair.from_revision);
     json.number("to_revision", pair.to_revision).flag("same", is_same(from, to));
-    write_side(json, "from", from);
-    write_side(json, "to", to);
+    write_side(json, "from", from, values_for(call.parameters));
+    write_side(json, "to", to, values_for(call.parameters));
     if (from && to && is_json_type(from->content_type) && is_json_type(to->content_type)) {
         if (const auto patch = json_patch(from->value.view(), to->value.view())) {
             json.raw("json_patch", *patch);
@@ -197,28 +199,25 @@ Response render_difference(const Call& call, const std::string& key, const Pair&
 }
 
 void compare(const CallPtr& call, const std::string& key) {
-    const auto from = call->parameters.number("from");
-    if (!from) return respond(call, from.error());
-    const auto to = call->parameters.number("to");
-    if (!to) return respond(call, to.error());
-    if (!*from) return respond(call, bad_parameter("to", "requires the from parameter"));
+    RequestReader request(*call);
+    const auto first = request.number("from");
+    const auto to = request.number("to");
+    if (!first) request.reject("to", "requires the from parameter");
     for (const auto* name : {"limit", "cursor", "keys_only"}) {
-        if (call->parameters.find(name) != nullptr) {
-            return respond(call, bad_parameter(name, "cannot be combined with from"));
-        }
+        if (call->parameters.find(name) != nullptr)
+            request.reject(name, "cannot be combined with from");
     }
+    if (request.problem()) return respond(call, *request.problem());
+    const Revision from = first.value_or(0);
     call->auth.needs.push_back(history_permission(key, statemachine::Permission::Kind::name,
-                                                  std::min(**from, to->value_or(**from))));
+                                                  std::min(from, to.value_or(from))));
     read(
         call,
-        [key, from = **from, to = *to](const Machine& state) {
+        [key, from, to](const Machine& state) {
             const auto end = to.value_or(state.applied());
-            return Pair{state.key_at(key, from),
-                        state.key_at(key, end),
-                        from,
-                        end,
-                        state.key_changes(key, 0, 0).oldest,
-                        state.applied()};
+            const KeyChanges known = state.key_changes(key, 0, 0);
+            return Pair{state.key_at(key, from), state.key_at(key, end), from, end, known.oldest,
+                        state.applied(),         known.remembered};
         },
         [key](const Call& back, const Pair& pair) { return render_difference(back, key, pair); });
 }
@@ -226,6 +225,8 @@ void compare(const CallPtr& call, const std::string& key) {
 Result<std::string, Problem> key_of_history(const Call& call) {
     const auto* key = call.parameters.find("key");
     if (key == nullptr) return bad_parameter("key", "is required");
+    if (statemachine::names_a_tree(*key))
+        return bad_parameter("key", "must name one key, and a trailing slash names a tree of keys");
     if (const auto unfit = check_key_name(*key)) return bad_parameter("key", unfit->why);
     return *key;
 }
@@ -233,9 +234,12 @@ Result<std::string, Problem> key_of_history(const Call& call) {
 Response past_erased(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::PastErased> == 1);
     const auto* erased = std::get_if<statemachine::PastErased>(&executed.outcome);
+    const std::string& key = *call.parameters.find("key");
+    if (std::holds_alternative<statemachine::KeyNotFound>(executed.outcome))
+        return problem_response(call, refusal(call, executed, without_history(key)));
     if (erased == nullptr) return problem_response(call, refusal(call, executed));
     JsonWriter json;
-    json.open('{').text("key", *call.parameters.find("key")).number("erased", erased->values);
+    json.open('{').text("key", key).number("erased", erased->values);
     return json_response(200, json.number("revision", executed.revision).close('}').take());
 }
 

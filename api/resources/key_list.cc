@@ -37,20 +37,16 @@ struct Listed {
 };
 
 Result<ListAsked, Problem> parse_list(const Call& call) {
-    auto prefix = prefix_of(call, check_key_prefix);
-    if (!prefix) return prefix.error();
-    auto page = page_at(call, *prefix);
-    if (!page) return page.error();
-    const auto keys_only = call.parameters.flag("keys_only");
-    if (!keys_only) return keys_only.error();
-    const auto revision = call.parameters.number("revision");
-    if (!revision) return revision.error();
-    if (*revision && page->revision && *revision != page->revision) {
-        return bad_parameter("revision", "must match the revision of the cursor");
-    }
-    if (!page->revision) page->revision = *revision;
-    return ListAsked{*std::move(prefix), *std::move(page), *keys_only,
-                     call.parameters.find("cursor") != nullptr};
+    RequestReader request(call);
+    ListAsked asked{.prefix = request.text("prefix", check_key_prefix).value_or(""),
+                    .has_cursor = call.parameters.find("cursor") != nullptr};
+    asked.page = request.take(page_at(call, asked.prefix));
+    asked.keys_only = request.flag("keys_only");
+    const auto revision = request.number("revision");
+    if (revision && asked.page.revision && revision != asked.page.revision)
+        request.reject("revision", "must match the revision of the cursor");
+    if (!asked.page.revision) asked.page.revision = revision;
+    return request.result(std::move(asked));
 }
 
 KeysAt keys_of_range(const Machine& state, const statemachine::NameRange& range,
@@ -86,15 +82,17 @@ KeysAt pinned_keys_of_range(const Machine& state, const std::string& pinned,
 }
 
 // A list that lost some of its keys between two pages would pass for whole, so it is refused.
-std::optional<statemachine::Denied> lack_of_history(
-    const statemachine::Rights& rights, const std::vector<statemachine::NameRange>& scope) {
+void check_history_right(const statemachine::Rights& rights,
+                         const std::vector<statemachine::NameRange>& scope, Listed& listed) {
     using Kind = statemachine::Permission::Kind;
-    statemachine::Permissions needs;
     for (const auto& [text, is_prefix] : scope) {
-        needs.push_back({is_prefix ? Kind::prefix : Kind::name, statemachine::Realm::config,
-                         statemachine::verb::history, text});
+        const Revision floor = rights.readable_from(text, is_prefix);
+        if (floor <= std::max(listed.revision, listed.history_floor)) continue;
+        listed.history_floor = floor;
+        listed.denied =
+            rights.denial({is_prefix ? Kind::prefix : Kind::name, statemachine::Realm::config,
+                           statemachine::verb::history, text});
     }
-    return rights.denial(needs, 0);
 }
 
 // Only what may be read is looked at, so neither the time nor the cursor tells of the rest.
@@ -107,13 +105,9 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
                   .keys_only = asked.keys_only};
     const auto scope = rights.scope(Realm::config, verb::read, asked.prefix);
     listed.is_partial = !rights.allows_all(Realm::config, verb::read, asked.prefix);
-    // A pinned list needs no `history` right. Its values were current when the pin was set.
+    if (listed.revision < listed.applied) check_history_right(rights, scope, listed);
+    if (listed.denied) return listed;
     const bool is_pinned = asked.has_cursor && state.renew_list_pin(asked.prefix, listed.revision);
-    if (!is_pinned && listed.revision < state.globals().history_floor) {
-        listed.history_floor = state.globals().history_floor;
-        listed.denied = lack_of_history(rights, scope);
-        if (listed.denied) return listed;
-    }
     KeysAt& page = listed.page;
     const Revision revision = std::min(listed.revision, listed.applied);
     for (const auto& range : scope) {

@@ -2,7 +2,6 @@
 
 #include <optional>
 
-#include "api/etag.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "statemachine/state.h"
@@ -11,8 +10,8 @@ namespace gavel::api {
 
 // What a GET of a key asks beside the key: shared by the plain read and the one that waits.
 struct KeyConditions {
-    std::optional<EntityTags> if_match{};
-    std::optional<EntityTags> if_none_match{};
+    std::optional<statemachine::Precondition> if_match{};
+    std::optional<statemachine::Precondition> if_none_match{};
     bool meta{};  // The JSON view instead of the value.
 
     // The answer is 304.
@@ -22,7 +21,10 @@ struct KeyConditions {
         return meta && !is_unchanged(value) ? bytes_to_tell(value) : 0;
     }
 };
-Result<KeyConditions, Problem> key_conditions(const Call& call);
+
+// Responds once the key differs from If-None-Match, or after `wait`. It is defined in watch.cc.
+void wait_for_key(const CallPtr& call, core::ReadOptions options, const KeyConditions& conditions,
+                  std::chrono::milliseconds wait);
 
 // Null: there is no such key.
 Response key_response(const Call& call, const statemachine::Ptr<statemachine::KeyValue>& value,
@@ -35,6 +37,6 @@ Problem in_the_future(statemachine::Revision asked, statemachine::Revision newes
 void write_item_members(JsonWriter& json, const statemachine::KeyValue& value, Values values);
 // As a list has it: with its size.
 void write_listed_item(JsonWriter& json, const statemachine::KeyValue& value, Values values);
-void write_item(JsonWriter& json, const statemachine::KeyValue& value);
+void write_item(JsonWriter& json, const statemachine::KeyValue& value, Values values);
 
 }  // namespace gavel::api

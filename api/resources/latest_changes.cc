@@ -1,11 +1,12 @@
 // This handler lists recent notable changes, for GET /v1/changes.
 
+#include <algorithm>
 #include <vector>
 
 #include "api/access/authorisation.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
-#include "api/watch/watch_rights.h"
+#include "api/watch/filters.h"
 #include "statemachine/subject.h"
 
 namespace gavel::api {
@@ -39,13 +40,18 @@ RecentEvents read_recent_events(const Machine& state, const statemachine::Rights
                                 std::size_t limit) {
     constexpr std::size_t batch_size = 256;
     const core::WatchFilter readable = readable_part(match_all_filter(), rights);
-    RecentEvents latest{.floor = state.globals().history_floor,
-                        .is_partial = readable != match_all_filter()};
+    RecentEvents latest{
+        .floor = std::max(readable.history_floor(state), readable_from(readable, rights)),
+        .is_partial = readable != match_all_filter()};
     auto changes = state.history_before(state.applied() + 1, batch_size);
     for (; !changes.empty(); changes = state.history_before(changes.back()->revision, batch_size)) {
         for (const auto& change : changes) {
             for (auto event = change->events.rbegin(); event != change->events.rend(); ++event) {
                 if (is_routine(*event) || !readable.matches(event->body)) continue;
+                const auto [kind, name] = statemachine::subject_of(event->body);
+                if (kind == statemachine::Subject::Kind::key &&
+                    event->revision <= rights.readable_from(name, false))
+                    continue;
                 latest.events.push_back(*event);
                 if (latest.events.size() == limit) return latest;
             }

@@ -13,26 +13,28 @@ namespace {
 using statemachine::MemberNumber;
 using statemachine::Role;
 
+as::Custom member_id_into(MemberNumber& target) {
+    return [&target](const JsonField& field) -> FieldFault {
+        target = parse_member_id(field.raw).value_or(0);
+        if (target == 0) return Unfit{"must be a member ID from 1 to 65535"};
+        return std::nullopt;
+    };
+}
+
 Result<core::HandOverWish, Problem> parse_wish(const Call& call) {
     core::HandOverWish wish;
-    if (call.request.body.empty()) return wish;
-    const auto fields = parse_json_object(call.request.body);
-    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-    for (const auto& field : *fields) {
-        const bool is_successor = field.name == "member_id";
-        if (!is_successor && field.name != "instead_of") {
-            return bad_field(field.name, "unknown field; valid fields: member_id, instead_of");
-        }
-        const auto id = parse_member_id(field.raw);
-        if (field.kind != JsonField::Kind::number || !id) {
-            return bad_field(field.name, "must be a member ID from 1 to 65535");
-        }
-        (is_successor ? wish.to : wish.instead_of) = *id;
-    }
+    const BodyField table[] = {
+        {"member_id", member_id_into(wish.to)},
+        {"instead_of", member_id_into(wish.instead_of)},
+    };
+    const auto fields = read_body(call.request.body, table, {.may_be_empty = true});
+    if (!fields) return fields.error();
     if (wish.to != 0 && wish.instead_of != 0) {
         return bad_field("instead_of", "cannot be combined with member_id");
     }
-    return wish;
+    RequestReader request(call);
+    wish.force = request.permission("force");
+    return request.result(wish);
 }
 
 // Voters of the set that governs now.
@@ -43,9 +45,8 @@ bool is_voter(const core::Status& status, MemberNumber id) {
 }
 
 std::optional<Problem> check_named(const core::Status& status, MemberNumber id, bool force) {
-    const auto view = std::ranges::find(
-        status.members, id, [](const core::MemberView& each) { return each.member.id; });
-    if (view == status.members.end()) {
+    const auto* view = view_of_member(status, id);
+    if (view == nullptr) {
         return Problem{ProblemCode::member_not_found, "there is no member " + std::to_string(id)};
     }
     if (!is_voter(status, id)) {
@@ -88,23 +89,16 @@ void answer(const CallPtr& call, MemberNumber wanted, const core::HandOverResult
 }  // namespace
 
 void hand_leadership_over(const CallPtr& call) {
-    auto parsed = parse_wish(*call);
+    const auto parsed = parse_wish(*call);
     if (!parsed) return respond(call, parsed.error());
-    const auto force = call->parameters.permission("force");
-    if (!force) return respond(call, force.error());
-    parsed->force = *force;
-    call->services.gateway.status([call, wish = *parsed](const core::Status& status) {
-        auto problem = wish.to != 0 ? check_named(status, wish.to, wish.force)
-                                    : check_anyone(status, wish.instead_of);
-        call->services.mailbox.post([call, wish, problem = std::move(problem)] {
-            if (problem) return respond(call, *problem);
-            call->services.gateway.hand_over(wish, call->services.options.request_timeout,
-                                             [call, wish](core::HandOverResult result) {
-                                                 call->services.mailbox.post([call, wish, result] {
-                                                     answer(call, wish.to, result);
-                                                 });
-                                             });
-        });
+    look_at_status(call, [wish = *parsed](const CallPtr& back, const core::Status& status) {
+        const auto problem = wish.to != 0 ? check_named(status, wish.to, wish.force)
+                                          : check_anyone(status, wish.instead_of);
+        if (problem) return respond(back, *problem);
+        const auto done = [back, wish](core::HandOverResult result) {
+            back->services.mailbox.post([back, wish, result] { answer(back, wish.to, result); });
+        };
+        back->services.gateway.hand_over(wish, back->services.options.request_timeout, done);
     });
 }
 

@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
-#include "api/access/request_slots.h"
+#include "api/access/limits.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/names.h"
 #include "api/numbers.h"
-#include "api/resources/lock_details.h"
+#include "api/resources/holders.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
@@ -33,137 +33,75 @@ constexpr milliseconds leave_after_max = std::chrono::minutes(10);
 struct LockWish {
     std::string name{};
     std::optional<LockMode> mode{};
-    std::optional<std::uint64_t> limit{};
+    std::uint64_t limit{};  // 0: none was given.
 };
 
-std::optional<Problem> read_session(const JsonField& field, SessionId& into) {
-    const auto id =
-        field.kind == JsonField::Kind::text ? parse_session_id(field.text) : std::nullopt;
-    if (!id || *id == 0) return bad_field("session", "must be a session ID such as \"s123\"");
-    into = *id;
-    return std::nullopt;
-}
-
-// Whether the field describes the session that an acquire opens.
-bool is_session_option(const JsonField& field) {
-    return field.name == "session_name" || field.name == "lock_delay";
-}
-
-template <class Acquire>
-std::optional<Problem> read_session_option(const Call& call, const JsonField& field,
-                                           Acquire& into) {
-    if (field.name == "lock_delay") {
-        const auto delay =
-            duration_field(field, milliseconds(0), call.services.options.lock_delay_max);
-        if (!delay) return delay.error();
-        into.lock_delay = delay->count();
-        return std::nullopt;
-    }
-    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "must be a string");
-    if (const auto invalid = check_label(field.text)) return bad_field(field.name, invalid->why);
-    into.session_name = field.text;
-    return std::nullopt;
-}
-
-std::optional<Problem> forbid_session_options(const std::vector<JsonField>& fields,
-                                              SessionId session) {
-    const auto option = std::ranges::find_if(fields, is_session_option);
-    if (session == 0 || option == fields.end()) return std::nullopt;
-    return bad_field(option->name, "applies only when the request creates a session with ttl");
-}
-
-// Reads "mode" and "limit"; `handled` tells whether it was one of them.
-std::optional<Problem> read_wish(const Call& call, const JsonField& field, LockWish& into,
-                                 bool& handled) {
-    handled = field.name == "mode" || field.name == "limit";
-    if (field.name == "mode") {
-        if (field.kind != JsonField::Kind::text) return bad_field("mode", "must be a string");
+as::Custom mode_into(LockWish& wish) {
+    return [&wish](const JsonField& field) -> FieldFault {
+        if (field.kind != JsonField::Kind::text) return Unfit{"must be a string"};
         if (field.text != "exclusive" && field.text != "shared") {
             return Problem{ProblemCode::unsupported_mode,
                            "the mode must be \"exclusive\" or \"shared\""};
         }
-        into.mode = field.text == "shared" ? LockMode::shared : LockMode::exclusive;
-    } else if (field.name == "limit") {
-        const auto limit_max = statemachine::holders_max({}, call.services.gateway.level());
-        const auto limit =
-            field.kind == JsonField::Kind::number ? parse_number(field.raw) : std::nullopt;
-        if (!limit || *limit == 0 || *limit > limit_max) {
-            return bad_field("limit", "must be an integer from 1 to " + std::to_string(limit_max));
-        }
-        into.limit = *limit;
-    }
-    return std::nullopt;
+        wish.mode = field.text == "shared" ? LockMode::shared : LockMode::exclusive;
+        return std::nullopt;
+    };
+}
+
+as::Count limit_into(LockWish& wish) {
+    return {wish.limit, statemachine::holders_max({}, statemachine::oldest_served_level)};
 }
 
 // A limit alone says that the lock is shared.
 Result<Wanted, Problem> wanted_of(LockWish wish) {
-    if (wish.limit && wish.mode == LockMode::exclusive) {
+    if (wish.limit != 0 && wish.mode == LockMode::exclusive) {
         return bad_field("limit", "cannot be combined with the mode \"exclusive\"");
     }
-    const LockMode otherwise = wish.limit ? LockMode::shared : LockMode::exclusive;
-    return Wanted{std::move(wish.name), wish.mode.value_or(otherwise), wish.limit.value_or(0)};
+    const LockMode otherwise = wish.limit != 0 ? LockMode::shared : LockMode::exclusive;
+    return Wanted{std::move(wish.name), wish.mode.value_or(otherwise), wish.limit};
 }
 
-Result<milliseconds, Problem> wait_of(const Call& call) {
-    const auto wait = call.parameters.duration("wait", call.services.options.wait_max);
-    if (!wait) return wait.error();
-    return wait->value_or(milliseconds(0));
-}
-
-Result<std::optional<milliseconds>, Problem> ttl_of(const Call& call) {
-    const auto& options = call.services.options;
-    auto ttl = call.parameters.duration("ttl", options.ttl_max);
-    if (ttl && *ttl && **ttl < options.ttl_min) {
-        return bad_parameter("ttl", "must be at least " + format_duration(options.ttl_min));
+// These fields describe the session that an acquire opens.
+std::optional<Problem> forbid_session_options(const JsonFields& fields, SessionId session) {
+    for (const JsonField& field : fields) {
+        if (session != 0 && (field.name == "session_name" || field.name == "lock_delay"))
+            return bad_field(field.name,
+                             "applies only when the request creates a session with ttl");
     }
-    return ttl;
-}
-
-Result<milliseconds, Problem> leave_after_of(const Call& call) {
-    const auto time = call.parameters.duration("leave_after", leave_after_max);
-    if (!time) return time.error();
-    if (*time && **time < leave_after_min)
-        return bad_parameter("leave_after", "must be at least " + format_duration(leave_after_min));
-    return time->value_or(milliseconds(0));
+    return std::nullopt;
 }
 
 Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
     static_assert(fields_of<statemachine::AcquireLock> == 10);
-    const auto wait = wait_of(call);
-    if (!wait) return wait.error();
-    const auto ttl = ttl_of(call);
-    if (!ttl) return ttl.error();
-    const auto leave_after = leave_after_of(call);
-    if (!leave_after) return leave_after.error();
-    statemachine::AcquireLock command{.leave_after = leave_after->count()};
-    LockWish wish{.name = call.name, .mode = {}, .limit = {}};
-    std::vector<JsonField> fields;
-    if (!call.request.body.empty() || !*ttl) {
-        auto parsed = parse_json_object(call.request.body);
-        if (!parsed) return Problem{ProblemCode::malformed_body, "the body " + parsed.error().why};
-        fields = *std::move(parsed);
-    }
-    for (const auto& field : fields) {
-        bool handled = false;
-        if (auto problem = read_wish(call, field, wish, handled)) return *std::move(problem);
-        if (handled) continue;
-        if (field.name == "session") {
-            if (auto problem = read_session(field, command.session)) return *std::move(problem);
-        } else if (is_session_option(field)) {
-            if (auto problem = read_session_option(call, field, command))
-                return *std::move(problem);
-        } else if (auto unfit = parse_lock_detail(
-                       field, "session, session_name, lock_delay, mode, limit", command.details)) {
-            return *std::move(unfit);
-        }
-    }
-    if (auto problem = forbid_session_options(fields, command.session)) return *std::move(problem);
-    if (command.session == 0 && !*ttl) {
+    static_assert(fields_of<statemachine::LockDetails> == 1);
+    const auto& options = call.services.options;
+    RequestReader request(call);
+    const auto wait = request.duration("wait", {}, options.wait_max);
+    const auto ttl = request.duration("ttl", options.ttl_min, options.ttl_max);
+    const auto leave_after = request.duration("leave_after", leave_after_min, leave_after_max);
+    if (request.problem()) return *request.problem();
+
+    statemachine::AcquireLock command{.wait = wait.value_or(milliseconds(0)).count(),
+                                      .ttl = ttl.value_or(milliseconds(0)).count(),
+                                      .leave_after = leave_after.value_or(milliseconds(0)).count()};
+    LockWish wish{.name = call.name};
+    const BodyField table[] = {
+        {"session", as::Session{command.session}},
+        {"session_name", as::Text{command.session_name, check_label}},
+        {"lock_delay", as::Duration{command.lock_delay, {}, options.lock_delay_max}},
+        {"mode", mode_into(wish)},
+        {"limit", limit_into(wish)},
+        {"metadata", as::Metadata{command.details.metadata}},
+    };
+    const auto fields = read_body(call.request.body, table, {.may_be_empty = ttl.has_value()});
+    if (!fields) return fields.error();
+    if (auto problem = forbid_session_options(*fields, command.session)) return *std::move(problem);
+    if (command.session == 0 && !ttl) {
         return bad_field("session",
                          "is required; add ?ttl=30s to create a session that closes with the lock, "
                          "or create a reusable one with POST /v1/sessions");
     }
-    if (command.session != 0 && *ttl) {
+    if (command.session != 0 && ttl) {
         return bad_parameter(
             "ttl", "creates a new session, so it cannot be combined with a session in the body");
     }
@@ -172,87 +110,57 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
     command.name = std::move(wanted->name);
     command.mode = wanted->mode;
     command.limit = wanted->limit;
-    command.wait = wait->count();
-    command.ttl = ttl->value_or(milliseconds(0)).count();
     return command;
 }
 
-Result<Wanted, Problem> parse_wanted(const Call& call, const JsonField& element) {
-    if (element.kind != JsonField::Kind::object) {
-        return bad_field("locks", "must be an array of objects");
-    }
+FieldFault add_wanted(const JsonField& element, std::vector<Wanted>& locks) {
+    if (element.kind != JsonField::Kind::object) return Unfit{"must be an array of objects"};
     const auto fields = parse_json_object(element.raw);
-    if (!fields) return bad_field("locks", "has an element that " + fields.error().why);
+    if (!fields) return Unfit{"has an element that " + fields.error().why};
     LockWish wish;
-    for (const auto& field : *fields) {
-        bool handled = false;
-        if (auto problem = read_wish(call, field, wish, handled)) return *std::move(problem);
-        if (handled) continue;
-        if (field.name != "name") {
-            return bad_field(field.name, "unknown field; valid fields: name, mode, limit");
-        }
-        if (field.kind != JsonField::Kind::text) return bad_field("name", "must be a string");
-        if (const auto unfit = check_lock_name(field.text)) {
+    const auto read_name = [&wish](const JsonField& field) -> FieldFault {
+        if (field.kind != JsonField::Kind::text) return Unfit{"must be a string"};
+        if (const auto unfit = check_lock_name(field.text))
             return Problem{ProblemCode::bad_name, "lock name: " + unfit->why};
-        }
         wish.name = field.text;
-    }
+        return std::nullopt;
+    };
+    const BodyField table[] = {
+        {"name", as::Custom(read_name)},
+        {"mode", mode_into(wish)},
+        {"limit", limit_into(wish)},
+    };
+    if (auto problem = read_fields(*fields, table)) return problem;
     if (wish.name.empty()) return bad_field("name", "is required for each lock");
-    return wanted_of(std::move(wish));
-}
-
-Result<std::vector<Wanted>, Problem> parse_locks(const Call& call, const JsonField& field) {
-    if (field.kind != JsonField::Kind::array) return bad_field("locks", "must be an array");
-    const auto elements = parse_json_array(field.raw, statemachine::locks_per_command_max);
-    if (!elements) return bad_field("locks", elements.error().why);
-    std::vector<Wanted> locks;
-    for (const auto& element : *elements) {
-        auto wanted = parse_wanted(call, element);
-        if (!wanted) return wanted.error();
-        if (std::ranges::count(locks, wanted->name, &Wanted::name) > 0) {
-            return bad_field("locks", "contains " + wanted->name + " more than once");
-        }
-        locks.push_back(*std::move(wanted));
-    }
-    if (locks.empty()) return bad_field("locks", "must not be empty");
-    return locks;
+    auto wanted = wanted_of(std::move(wish));
+    if (!wanted) return wanted.error();
+    if (std::ranges::count(locks, wanted->name, &Wanted::name) > 0)
+        return Unfit{"contains " + wanted->name + " more than once"};
+    locks.push_back(*std::move(wanted));
+    return std::nullopt;
 }
 
 Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& call) {
     static_assert(fields_of<statemachine::AcquireLocks> == 8);
     static_assert(fields_of<statemachine::AcquireLocks::Wanted> == 3);
+    static_assert(fields_of<statemachine::LockDetails> == 1);
     const auto& options = call.services.options;
     statemachine::AcquireLocks command;
-    const auto fields = parse_json_object(call.request.body);
-    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-    for (const auto& field : *fields) {
-        if (field.name == "session") {
-            if (auto problem = read_session(field, command.session)) return *std::move(problem);
-        } else if (field.name == "locks") {
-            auto locks = parse_locks(call, field);
-            if (!locks) return locks.error();
-            command.locks = *std::move(locks);
-        } else if (field.name == "wait") {
-            const auto wait = duration_field(field, milliseconds(0), options.wait_max);
-            if (!wait) return wait.error();
-            command.wait = wait->count();
-        } else if (field.name == "leave_after") {
-            const auto time = duration_field(field, leave_after_min, leave_after_max);
-            if (!time) return time.error();
-            command.leave_after = time->count();
-        } else if (field.name == "ttl") {
-            const auto ttl = duration_field(field, options.ttl_min, options.ttl_max);
-            if (!ttl) return ttl.error();
-            command.ttl = ttl->count();
-        } else if (is_session_option(field)) {
-            if (auto problem = read_session_option(call, field, command))
-                return *std::move(problem);
-        } else if (auto unfit = parse_lock_detail(
-                       field, "session, ttl, session_name, lock_delay, locks, wait, leave_after",
-                       command.details)) {
-            return *std::move(unfit);
-        }
-    }
+    const auto add_lock = [&](const JsonField& lock) { return add_wanted(lock, command.locks); };
+    const BodyField table[] = {
+        {"session", as::Session{command.session}},
+        {"ttl", as::Duration{command.ttl, options.ttl_min, options.ttl_max}},
+        {"session_name", as::Text{command.session_name, check_label}},
+        {"lock_delay", as::Duration{command.lock_delay, {}, options.lock_delay_max}},
+        {"locks", as::Array{.most = statemachine::locks_per_command_max,
+                            .read_element = add_lock,
+                            .may_be_empty = false}},
+        {"wait", as::Duration{command.wait, {}, options.wait_max}},
+        {"leave_after", as::Duration{command.leave_after, leave_after_min, leave_after_max}},
+        {"metadata", as::Metadata{command.details.metadata}},
+    };
+    const auto fields = read_body(call.request.body, table);
+    if (!fields) return fields.error();
     if (auto problem = forbid_session_options(*fields, command.session)) return *std::move(problem);
     if (command.session == 0 && command.ttl == 0) {
         return bad_field("session",
@@ -267,6 +175,13 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
     return command;
 }
 
+// Only the response names a session that the acquire opens. Once its client has gone, nobody could
+// use or release the lock, unless the client repeats the request under its idempotency key.
+milliseconds default_leave_after(const Call& call) {
+    const bool may_return = call.request.header("idempotency-key") != nullptr;
+    return may_return ? std::chrono::seconds(10) : milliseconds(1);
+}
+
 // Answers an acquire, which may have to wait for as long as a place among those who wait is kept.
 template <class Command, class WriteWhat>
 void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) {
@@ -276,6 +191,8 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
         auto slot = take_slot(*call);
         if (!slot) return respond(call, slot.error());
         call->waiting = *std::move(slot);
+        if (command.session == 0 && command.leave_after == 0)
+            command.leave_after = default_leave_after(*call).count();
     }
     const auto session = command.session;
     execute(call, std::move(command),
@@ -297,11 +214,8 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
 Response released(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::LockReleased> == 1);
     static_assert(fields_of<statemachine::LeftQueue> == 0);
-    if (std::holds_alternative<statemachine::LockHeld>(executed.outcome)) {
-        JsonWriter json;
-        json.open('{').flag("asked", true).number("revision", executed.revision).close('}');
-        return json_response(202, json.take());
-    }
+    if (std::holds_alternative<statemachine::LockHeld>(executed.outcome))
+        return asked_response(executed);
     const bool released = std::holds_alternative<statemachine::LockReleased>(executed.outcome);
     if (!released && !std::holds_alternative<statemachine::LeftQueue>(executed.outcome)) {
         return problem_response(call, refusal(call, executed));
@@ -312,48 +226,25 @@ Response released(const Call& call, const core::Executed& executed) {
     return json_response(200, json.take());
 }
 
-// What an operator says of a release by force.
-std::optional<Problem> read_force(const Call& call, statemachine::ReleaseLock& into) {
-    const auto force = call.parameters.permission("force");
-    if (!force) return force.error();
-    into.force = *force;
-    const auto asks_first = call.parameters.flag("ask_first");
-    if (!asks_first) return asks_first.error();
-    if (*asks_first && !into.force) return bad_parameter("ask_first", "requires force=true");
-    into.asks_first = *asks_first;
-    for (const auto& [name, text] :
-         {std::pair<std::string_view, std::string&>{"reason", into.reason},
-          {"author", into.author}}) {
-        const auto* given = call.parameters.find(name);
-        if (given == nullptr) continue;
-        if (!into.force) return bad_parameter(name, "requires force=true");
-        if (const auto unfit = check_label(*given)) return bad_parameter(name, unfit->why);
-        text = *given;
-    }
-    if (into.force && into.reason.empty()) {
-        return bad_parameter(
-            "reason", "is required with force=true, to record why the lock is being released");
-    }
-    return std::nullopt;
-}
-
 Result<statemachine::ReleaseLock, Problem> parse_release(const Call& call) {
     static_assert(fields_of<statemachine::ReleaseLock> == 7);
+    RequestReader request(call);
     statemachine::ReleaseLock command{.name = call.name};
-    if (const auto* session = call.parameters.find("session")) {
-        command.session = parse_session_id(*session);
-        if (!command.session) {
-            return bad_parameter("session", "must be a session ID such as s123");
+    command.session = request.session(0);
+    command.token = request.number("token");
+    if (auto forced = request.take(forced_intervention_of(call))) {
+        command.force = true;
+        command.asks_first = !forced->is_immediate;
+        command.author = std::move(forced->author);
+        command.reason = std::move(forced->reason);
+        if (command.reason.empty()) {
+            request.reject("reason",
+                           "is required with force=true, to record why the lock is being released");
         }
+    } else if (!command.session && !command.token) {
+        request.reject("session", "either session or token is required to release a lock");
     }
-    const auto token = call.parameters.number("token");
-    if (!token) return token.error();
-    command.token = *token;
-    if (auto problem = read_force(call, command)) return *std::move(problem);
-    if (!command.session && !command.token && !command.force) {
-        return bad_parameter("session", "either session or token is required to release a lock");
-    }
-    return command;
+    return request.result(std::move(command));
 }
 
 }  // namespace
@@ -378,6 +269,23 @@ void release_lock(const CallPtr& call) {
     auto command = parse_release(*call);
     if (!command) return respond(call, command.error());
     execute(call, *std::move(command), released);
+}
+
+void resume_locks(const CallPtr& call) {
+    query(
+        call, {.timeout = call->services.options.request_timeout},
+        [](const statemachine::Machine& state) { return state.globals().locks_paused_until != 0; },
+        [](const CallPtr& back, bool was_paused, statemachine::Revision) {
+            execute(back, statemachine::ResumeLocks{},
+                    [was_paused](const CallPtr& asker, const core::Executed& executed) {
+                        if (!std::holds_alternative<statemachine::Done>(executed.outcome))
+                            return respond(asker, refusal(*asker, executed));
+                        JsonWriter json;
+                        json.open('{').flag("resumed", was_paused);
+                        json.number("revision", executed.revision).close('}');
+                        asker->respond(json_response(200, json.take()));
+                    });
+        });
 }
 
 }  // namespace gavel::api

@@ -9,11 +9,12 @@
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/numbers.h"
-#include "api/resources/lock_details.h"
+#include "api/resources/holders.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "base/exhaustive.h"
 #include "statemachine/clocks.h"
+#include "statemachine/lock_pause.h"
 
 namespace gavel::api {
 namespace {
@@ -39,6 +40,7 @@ struct LockView {
     statemachine::Revision revision{};  // Of the state.
     statemachine::TimeMs logged{};  // The date of the latest command, or `now` if that is earlier.
     statemachine::TimeMs age_clock{};  // At that command.
+    statemachine::DurationMs pause_left{};
 
     std::size_t bytes() const {
         std::size_t sum = lock.name.size();
@@ -59,7 +61,8 @@ LockView named(const Machine& state, statemachine::LockView lock, statemachine::
                   .now = date_at(state.globals(), now),
                   .revision = state.applied(),
                   .logged = std::min(state.globals().time, date_at(state.globals(), now)),
-                  .age_clock = age_clock(state.globals())};
+                  .age_clock = age_clock(state.globals()),
+                  .pause_left = lock_pause_left(state.globals())};
     for (const auto& holder : view.lock.holders) {
         view.holder_sessions.push_back(state.session(holder->session));
     }
@@ -171,6 +174,8 @@ Response explained(const LockView& view, const core::Leases& leases) {
     }
     json.close(']').number("queue_length", view.lock.queue_length);
     json.number("revision", view.revision);
+    if (view.pause_left > 0)
+        json.text("paused_for", format_duration(milliseconds(view.pause_left)));
     const auto& record = view.lock.lock;
     if (record != nullptr && record->delay > 0) write_delay(json, *record, view);
     if (record != nullptr && record->last_release) write_last_release(json, *record->last_release);
@@ -203,14 +208,9 @@ Response checked(const Call& call, const TokenView& view, Token token, SessionId
         json.number("revision", call.revision).close('}');
         return json_response(200, json.take());
     }
-    const std::string live = "the current fencing token is " + std::to_string(view.latest);
-    const bool of_others = session != 0 && view.latest == token;
-    const Problem stale{ProblemCode::stale_token,
-                        view.latest == 0 ? "the lock is not held"
-                        : of_others
-                            ? live + ", but it does not belong to session " + session_id(session)
-                            : live,
-                        ",\"token\":" + std::to_string(view.latest)};
+    Problem stale = to_problem(statemachine::StaleToken{view.latest});
+    if (session != 0 && view.latest != 0 && view.latest == token)
+        stale.detail += ", but it does not belong to session " + session_id(session);
     return problem_response(call, redact(call, statemachine::StaleToken{}, stale));
 }
 
@@ -289,35 +289,29 @@ Response locks_listed(const Call& call, const LockList& list, const core::Leases
 }  // namespace
 
 void explain_lock(const CallPtr& call) {
-    const auto token = call->parameters.number("token");
-    if (!token) return respond(call, token.error());
-    SessionId session = 0;
-    if (const auto* given = call->parameters.find("session")) {
-        session = parse_session_id(*given).value_or(0);
-        if (session == 0) {
-            return respond(call, bad_parameter("session", "must be a session ID such as s123"));
-        }
-        if (!*token) return respond(call, bad_parameter("session", "requires the token parameter"));
-    }
+    RequestReader request(*call);
+    const auto token = request.number("token");
+    const SessionId session = request.session().value_or(0);
+    if (session != 0 && !token) request.reject("session", "requires the token parameter");
+    if (request.problem()) return respond(call, *request.problem());
     // Whoever may hold a lock may ask whether it still does.
     const statemachine::Verbs verbs =
-        statemachine::verb::read | (*token ? statemachine::verb::acquire : 0);
+        statemachine::verb::read | (token ? statemachine::verb::acquire : 0);
     require_rights(
         call,
         {{statemachine::Permission::Kind::name, statemachine::Realm::locks, verbs, call->name}},
-        [token = *token, session](const CallPtr& allowed) {
+        [token, session](const CallPtr& allowed) {
             token ? check_token(allowed, *token, session) : show_lock(allowed);
         });
 }
 
 void list_locks(const CallPtr& call) {
-    const auto prefix = prefix_of(*call, check_lock_prefix);
-    if (!prefix) return respond(call, prefix.error());
-    const auto asked = page_of_names(*call, *prefix);
-    if (!asked) return respond(call, asked.error());
-    const auto waited = call->parameters.flag("waited");
-    if (!waited) return respond(call, waited.error());
-    const auto list = [page = *asked, prefix = *prefix, waited = *waited](const CallPtr& allowed) {
+    RequestReader request(*call);
+    const std::string prefix = request.text("prefix", check_lock_prefix).value_or("");
+    const Page page = request.take(page_of_names(*call, prefix));
+    const bool waited = request.flag("waited");
+    if (request.problem()) return respond(call, *request.problem());
+    const auto list = [page, prefix, waited](const CallPtr& allowed) {
         const std::size_t limit = page.limit;
         read_with_leases(
             allowed,
@@ -332,7 +326,7 @@ void list_locks(const CallPtr& call) {
     };
     require_rights(call,
                    {{statemachine::Permission::Kind::some, statemachine::Realm::locks,
-                     statemachine::verb::read, *prefix}},
+                     statemachine::verb::read, prefix}},
                    list);
 }
 

@@ -6,9 +6,9 @@
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "api/text.h"
 #include "api/write/deduplication.h"
 #include "api/write/write.h"
-#include "base/address.h"
 #include "base/exhaustive.h"
 #include "base/hex.h"
 #include "core/membership/member_plan.h"
@@ -35,22 +35,23 @@ struct Terms {
 };
 
 Result<Terms, Problem> terms_of(const Call& call) {
-    const auto dry_run = call.parameters.flag("dry_run");
-    if (!dry_run) return dry_run.error();
-    const auto force = call.parameters.permission("force");
-    if (!force) return force.error();
-    const auto epoch = call.parameters.number("epoch");
-    if (!epoch) return epoch.error();
-    if (*epoch && **epoch == 0) return bad_parameter("epoch", "must be at least 1");
-    return Terms{*dry_run, *force, *epoch};
+    RequestReader request(call);
+    const Terms terms{request.flag("dry_run"), request.permission("force"),
+                      request.number("epoch")};
+    if (terms.epoch == 0U) request.reject("epoch", "must be at least 1");
+    return request.result(terms);
 }
 
 // What is asked for.
 
-std::optional<std::uint64_t> parse_incarnation(std::string_view text) {
-    const auto incarnation = parse_hex(text);
-    if (text.size() != 16 || incarnation == 0U) return std::nullopt;
-    return incarnation;
+std::optional<Unfit> check_incarnation(std::string_view text) {
+    if (text.size() == 16 && parse_hex(text).value_or(0) != 0) return std::nullopt;
+    return Unfit{"must be 16 hexadecimal digits, not all zero"};
+}
+
+std::optional<Unfit> check_role(std::string_view role) {
+    if (role == "voter" || role == "learner") return std::nullopt;
+    return Unfit{"must be \"learner\" or \"voter\""};
 }
 
 std::optional<Unfit> check_client_address(std::string_view address) {
@@ -61,49 +62,21 @@ std::optional<Unfit> check_client_address(std::string_view address) {
     return check_address(address);
 }
 
-std::optional<Problem> read_newcomer_field(const JsonField& field, statemachine::AddMember& into) {
-    static_assert(fields_of<statemachine::AddMember> == 5);
-    const auto is = [&](std::string_view name) { return field.name == name; };
-    if (!is("name") && !is("peer_address") && !is("client_address") && !is("role") &&
-        !is("incarnation")) {
-        return bad_field(
-            field.name,
-            "unknown field; valid fields: name, peer_address, client_address, role, incarnation");
-    }
-    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "must be a string");
-    std::optional<Unfit> unfit;
-    if (is("name")) {
-        unfit = check_member_name(field.text);
-        into.name = field.text;
-    } else if (is("peer_address")) {
-        unfit = check_address(field.text);
-        into.peer_address = field.text;
-    } else if (is("client_address")) {
-        // Each member tells the others how clients reach it; here it is for the operator's record.
-        unfit = check_client_address(field.text);
-    } else if (is("role")) {
-        into.wants_vote = field.text == "voter";
-        if (field.text != "voter" && field.text != "learner") {
-            unfit = Unfit{"must be \"learner\" or \"voter\""};
-        }
-    } else {
-        const auto incarnation = parse_incarnation(field.text);
-        if (!incarnation) unfit = Unfit{"must be 16 hexadecimal digits, not all zero"};
-        into.incarnation = incarnation.value_or(0);
-    }
-    if (unfit) return bad_field(field.name, unfit->why);
-    return std::nullopt;
-}
-
 Result<core::MemberWish, Problem> parse_newcomer(const Call& call) {
-    const auto fields = parse_json_object(call.request.body);
-    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
+    static_assert(fields_of<statemachine::AddMember> == 5);
     statemachine::AddMember add;
-    for (const auto& field : *fields) {
-        if (auto problem = read_newcomer_field(field, add)) return *std::move(problem);
-    }
-    if (add.name.empty()) return bad_field("name", "is required");
-    if (add.peer_address.empty()) return bad_field("peer_address", "is required");
+    std::string client_address, role, incarnation;
+    const BodyField table[] = {
+        {"name", as::Text{add.name, check_member_name}, Presence::required},
+        {"peer_address", as::Text{add.peer_address, check_address}, Presence::required},
+        // Each member tells the others how clients reach it; here it is for the operator's record.
+        {"client_address", as::Text{client_address, check_client_address}},
+        {"role", as::Text{role, check_role}},
+        {"incarnation", as::Text{incarnation, check_incarnation}},
+    };
+    if (const auto read = read_body(call.request.body, table); !read) return read.error();
+    if (!role.empty()) add.wants_vote = role == "voter";
+    add.incarnation = parse_hex(incarnation).value_or(0);
     if (const auto* levels = call.request.header("gavel-levels")) {
         const auto dash = levels->find('-');
         const bool is_range = dash != std::string::npos;
@@ -117,68 +90,40 @@ Result<core::MemberWish, Problem> parse_newcomer(const Call& call) {
     return core::MemberWish(std::move(add));
 }
 
+constexpr BodyRules single_field{.in_table_order = true,
+                                 .if_unknown = "unknown field; the only valid field is"};
+
 Result<core::MemberWish, Problem> parse_update(const Call& call,
                                                statemachine::MemberNumber member) {
     static_assert(fields_of<statemachine::SetAddress> == 2);
-    const auto fields = parse_json_object(call.request.body);
-    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-    for (const auto& field : *fields) {
-        if (field.name != "peer_address") {
-            return bad_field(field.name, "unknown field; the only valid field is peer_address");
-        }
-    }
-    if (fields->empty()) return bad_field("peer_address", "is required");
-    const JsonField& field = fields->front();
-    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "must be a string");
-    if (const auto unfit = check_address(field.text)) return bad_field(field.name, unfit->why);
-    if (const auto address = parse_address(field.text); address && is_wildcard(*address)) {
-        return bad_field(field.name,
-                         "must be an address that other members can connect to, not a wildcard");
-    }
-    return core::MemberWish(statemachine::SetAddress{member, field.text});
+    std::string address;
+    const BodyField table[] = {
+        {"peer_address", as::Text{address, check_address}, Presence::required}};
+    const auto fields = read_body(call.request.body, table, single_field);
+    if (!fields) return fields.error();
+    return core::MemberWish(statemachine::SetAddress{member, address});
 }
 
-std::string_view trimmed(std::string_view text) {
-    constexpr std::string_view blanks = " \t\r\n";
-    const auto first = std::min(text.find_first_not_of(blanks), text.size());
-    text.remove_prefix(first);
-    return text.substr(0, text.find_last_not_of(blanks) + 1);
-}
-
-Result<core::MemberWish, Problem> parse_voters(const JsonField& field) {
-    if (field.kind != JsonField::Kind::array) return bad_field("voters", "must be an array");
-    // Valid JSON within brackets, which is a list of numbers or holds something that is none.
-    std::string_view rest = trimmed(field.raw.substr(1, field.raw.size() - 2));
-    if (rest.empty()) return bad_field("voters", "must not be empty");
-    core::ReplaceVoters wish;
-    for (bool more = true; more;) {
-        const auto comma = rest.find(',');
-        const auto id = parse_member_id(trimmed(rest.substr(0, comma)));
-        more = comma != std::string_view::npos;
-        if (more) rest.remove_prefix(comma + 1);
-        if (!id) return bad_field("voters", "must be an array of member IDs from 1 to 65535");
-        if (std::ranges::find(wish.voters, *id) != wish.voters.end()) {
-            return bad_field("voters",
-                             "contains member " + std::to_string(*id) + " more than once");
-        }
-        if (wish.voters.size() == voters_listed_max) {
-            return bad_field("voters", "must not contain more than 32 members");
-        }
-        wish.voters.push_back(*id);
-    }
-    return core::MemberWish(std::move(wish));
+FieldFault add_voter(const JsonField& element, core::ReplaceVoters& wish) {
+    const auto id = parse_member_id(element.raw);
+    if (!id) return Unfit{"must be an array of member IDs from 1 to 65535"};
+    if (std::ranges::find(wish.voters, *id) != wish.voters.end())
+        return Unfit{"contains member " + std::to_string(*id) + " more than once"};
+    if (wish.voters.size() == voters_listed_max)
+        return Unfit{"must not contain more than 32 members"};
+    wish.voters.push_back(*id);
+    return std::nullopt;
 }
 
 Result<core::MemberWish, Problem> parse_replacement(const Call& call) {
-    const auto fields = parse_json_object(call.request.body);
-    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-    for (const auto& field : *fields) {
-        if (field.name != "voters") {
-            return bad_field(field.name, "unknown field; the only valid field is voters");
-        }
-    }
-    if (fields->empty()) return bad_field("voters", "is required");
-    return parse_voters(fields->front());
+    core::ReplaceVoters wish;
+    const auto add = [&wish](const JsonField& element) { return add_voter(element, wish); };
+    const as::Array voters{
+        .most = call.request.body.size(), .read_element = add, .may_be_empty = false};
+    const BodyField table[] = {{"voters", voters, Presence::required}};
+    const auto fields = read_body(call.request.body, table, single_field);
+    if (!fields) return fields.error();
+    return core::MemberWish(std::move(wish));
 }
 
 // What is answered.
@@ -193,27 +138,16 @@ void write_planned(JsonWriter& json, std::string_view name, const core::Voters& 
 
 void write_planned(JsonWriter& json, const core::PlannedMember& planned) {
     static_assert(fields_of<statemachine::Member> == 6);
-    json.open('{').key("member_id");
-    if (planned.member.id != 0) {
-        json.number(planned.member.id);
-    } else {
-        json.null();
-    }
+    const statemachine::MemberNumber id = planned.member.id;
+    json.open('{').number_or_null("member_id", id != 0 ? std::optional(id) : std::nullopt);
     json.text("name", planned.member.name);
     json.text("role", to_string(planned.member.role));
     json.flag("wants_vote", planned.member.wants_vote);
-    json.flag("reachable", planned.reachable).flag("caught_up", planned.caught_up).key("lag");
-    if (planned.lag) {
-        json.number(*planned.lag);
-    } else {
-        json.null();
-    }
-    json.key("last_contact");
-    if (planned.last_contact) {
-        json.text(format_duration(*planned.last_contact));
-    } else {
-        json.null();
-    }
+    json.flag("reachable", planned.reachable).flag("caught_up", planned.caught_up);
+    json.number_or_null("lag", planned.lag);
+    const auto& contact = planned.last_contact;
+    json.text_or_null("last_contact",
+                      contact ? std::optional(format_duration(*contact)) : std::nullopt);
     json.close('}');
 }
 
@@ -317,11 +251,9 @@ std::optional<std::string> what_overtook(const Call& call, const statemachine::A
     if (call.request.header("idempotency-key") != nullptr) return std::nullopt;
     const auto* refused = std::get_if<statemachine::MembersRefused>(&executed.outcome);
     const bool joins = add.incarnation != 0;
-    // A command of level 1 cannot say what the newcomer knows.
-    if (refused != nullptr && refused->reason == Reason::old_program &&
-        (!joins || add.newest_level >= call.services.gateway.level())) {
+    // The plan stated the cluster's earlier level for a member that had joined already.
+    if (refused != nullptr && refused->reason == Reason::old_program && !joins)
         return "the format level was raised";
-    }
     // The plan named the directory, and a new address makes no new epoch.
     if (refused != nullptr && refused->reason == Reason::registered_otherwise && !joins)
         return "a different address was recorded";
@@ -332,10 +264,6 @@ std::optional<std::string> what_overtook(const Call& call, const statemachine::A
 }
 
 std::optional<Problem> check_level(const core::Status& status, const core::MemberWish& wish) {
-    if (std::holds_alternative<statemachine::SetAddress>(wish) && !status.lacks_state &&
-        status.format_level == statemachine::first_level) {
-        return to_problem(core::Failure{core::Failure::Kind::needs_level}, false);
-    }
     // A rise has begun. The state would still take an older program, which would hold it up.
     const auto* add = std::get_if<statemachine::AddMember>(&wish);
     if (add != nullptr && add->incarnation != 0 && status.marked > status.format_level &&
@@ -358,10 +286,10 @@ bool is_refused_by_another_address(const core::MemberWish& wish, const core::Mem
            std::visit(address_of, wish) != std::visit(address_of, plan.command.changes.front());
 }
 
-// The first release ignored these fields here, so an unfit one is left out and refuses nothing.
+// An invalid author or reason is left out, and does not refuse the change.
 statemachine::ChangeMembers signed_by(const Call& call, statemachine::ChangeMembers command) {
     const auto note = note_of(call);
-    if (note && call.services.gateway.level() >= statemachine::signature_level) {
+    if (note) {
         command.author = note->author;
         command.reason = note->reason;
     }
@@ -408,9 +336,7 @@ bool prefers_registered_role(const Call& call) {
     const auto* preferred = call.request.header("prefer");
     for (std::string_view rest = preferred != nullptr ? std::string_view(*preferred) : "";
          !rest.empty();) {
-        const std::string_view one = rest.substr(0, rest.find(','));
-        if (lower(trimmed(one)) == "registered-role") return true;
-        rest.remove_prefix(std::min(one.size() + 1, rest.size()));
+        if (lower(trimmed(take_part(rest, ','))) == "registered-role") return true;
     }
     return false;
 }
@@ -445,17 +371,13 @@ void await_verdict(const CallPtr& call, const core::Status& status, const core::
             now.epoch = epoch;
         await_verdict(back, newer, wish, now, until);
     };
-    call->watching =
-        call->services.mailbox.after(doubt_interval, [judge, weak = std::weak_ptr(call)] {
-            if (const auto again = weak.lock()) look_at_status(again, judge);
-        });
+    look_at_status_after(call, doubt_interval, judge);
 }
 
 void change(const CallPtr& call, const Result<core::MemberWish, Problem>& parsed) {
     if (!parsed) return respond(call, parsed.error());
     const auto terms = terms_of(*call);
     if (!terms) return respond(call, terms.error());
-    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
     const auto go_on = [asked = *parsed, terms = *terms](const CallPtr& back,
                                                          const core::Status& status) {
         const core::MemberWish wish = with_registered_role(*back, status, asked);

@@ -1,4 +1,5 @@
-// These functions respond to a membership change that has been committed.
+// These functions follow the members in the status, and respond to a membership change that has
+// been committed.
 #include <algorithm>
 #include <chrono>
 
@@ -100,7 +101,36 @@ Response members_changed_response(const core::Status& status, const MembersChang
     return json_response(governs ? 200 : 202, json.close('}').take());
 }
 
+struct SettlingPoll {
+    MembersChanged changed{};
+    std::chrono::steady_clock::time_point since{};
+    std::optional<core::Failure> instead{};
+
+    void operator()(const CallPtr& call, const core::Status& status) const {
+        const bool settled = is_settled(status, changed.first_slot);
+        if (settled && instead) return respond_to_failure(call, *instead);
+        const bool is_late =
+            std::chrono::steady_clock::now() - since >= call->services.options.request_timeout;
+        if (settled || is_late || status.is_stopping)
+            return call->respond(members_changed_response(status, changed));
+        look_at_status_after(call, settle_poll_interval, *this);
+    }
+};
+
 }  // namespace
+
+const core::MemberView* view_of_member(const core::Status& status, MemberNumber id) {
+    const auto view = std::ranges::find(
+        status.members, id, [](const core::MemberView& each) { return each.member.id; });
+    return view != status.members.end() ? &*view : nullptr;
+}
+
+void look_at_status_after(const CallPtr& call, std::chrono::milliseconds delay, StatusThen then) {
+    call->watching =
+        call->services.mailbox.after(delay, [weak = std::weak_ptr(call), then = std::move(then)] {
+            if (const auto again = weak.lock()) look_at_status(again, then);
+        });
+}
 
 void answer_added(const CallPtr& call, const MembersChanged& changed, bool joins) {
     with_status(call, [changed, joins](const Call& back, const core::Status& status) {
@@ -113,23 +143,7 @@ void answer_added(const CallPtr& call, const MembersChanged& changed, bool joins
 void answer_once_settled(const CallPtr& call, const MembersChanged& changed,
                          std::chrono::steady_clock::time_point since,
                          std::optional<core::Failure> instead) {
-    look_at_status(call, [=](const CallPtr& back, const core::Status& status) {
-        const bool settled = is_settled(status, changed.first_slot);
-        if (settled && instead) return respond(back, to_problem(*instead, false));
-        const bool is_late =
-            std::chrono::steady_clock::now() - since >= back->services.options.request_timeout;
-        if (settled || is_late || status.is_stopping)
-            return back->respond(members_changed_response(status, changed));
-        back->watching =
-            back->services.mailbox.after(settle_poll_interval, [=, weak = std::weak_ptr(back)] {
-                if (const auto again = weak.lock())
-                    answer_once_settled(again, changed, since, instead);
-            });
-    });
-}
-
-void answer_once_settled(const CallPtr& call, const MembersChanged& changed) {
-    answer_once_settled(call, changed, std::chrono::steady_clock::now(), std::nullopt);
+    look_at_status(call, SettlingPoll{changed, since, instead});
 }
 
 }  // namespace gavel::api

@@ -24,13 +24,8 @@ const Member* find_in_epochs(At epoch, At end, MemberNumber id) {
     return nullptr;
 }
 
-void write_text_or_null(JsonWriter& json, std::string_view name, const std::string& value) {
-    json.key(name);
-    if (value.empty()) {
-        json.null();
-    } else {
-        json.text(value);
-    }
+std::optional<std::string> unless_empty(const std::string& text) {
+    return text.empty() ? std::nullopt : std::optional(text);
 }
 
 void write_member_view(JsonWriter& json, const core::MemberView& view, const core::Status& status) {
@@ -44,23 +39,14 @@ void write_member_view(JsonWriter& json, const core::MemberView& view, const cor
     json.flag("wants_vote", (later != nullptr ? *later : view.member).wants_vote);
     json.text("peer_address", view.member.peer_address);
     json.text("recorded_address", (later != nullptr ? *later : view.member).peer_address);
-    write_text_or_null(json, "client_address", view.client_address);
-    json.key("applied");
-    if (view.applied) {
-        json.number(*view.applied);
-        json.number("lag", view.lag.value_or(0));
-    } else {
-        json.null().key("lag").null();
-    }
-    write_text_or_null(json, "last_contact",
-                       view.last_contact ? format_duration(*view.last_contact) : std::string());
-    write_text_or_null(json, "version", view.version);
-    json.key("newest_level");
-    if (view.newest_level != 0) {
-        json.number(view.newest_level);
-    } else {
-        json.null();
-    }
+    json.text_or_null("client_address", unless_empty(view.client_address));
+    json.number_or_null("applied", view.applied);
+    json.number_or_null("lag", view.applied ? std::optional(view.lag.value_or(0)) : std::nullopt);
+    json.text_or_null("last_contact",
+                      unless_empty(view.last_contact ? format_duration(*view.last_contact) : ""));
+    json.text_or_null("version", unless_empty(view.version));
+    json.number_or_null("newest_level",
+                        view.newest_level != 0 ? std::optional(view.newest_level) : std::nullopt);
     if (view.condition) json.flag("ready", view.condition->ready);
     if (!view.unheard_by.empty()) {
         json.key("unheard_by").open('[');
@@ -133,9 +119,8 @@ void get_member(const CallPtr& call) {
     if (!id) return;
     with_status(call, [id = *id](const Call& back, const core::Status& status) {
         if (status.lacks_state) return problem_response(back, lack_of_state());
-        const auto view = std::ranges::find(
-            status.members, id, [](const core::MemberView& each) { return each.member.id; });
-        if (view == status.members.end()) {
+        const auto* view = view_of_member(status, id);
+        if (view == nullptr) {
             return problem_response(
                 back, {ProblemCode::member_not_found, "there is no member " + std::to_string(id)});
         }

@@ -67,45 +67,45 @@ Response listed(const Call&, const QuotaList& list) {
     return mark_partial_if(list.is_partial, json_response(200, json.close(']').close('}').take()));
 }
 
-// One of the body's fields.
-std::optional<Problem> read_bound(const JsonField& field, bool of_everything,
-                                  const statemachine::Limits& limits, QuotaBounds& bounds) {
-    static_assert(fields_of<statemachine::QuotaBounds> == 3);
-    struct Bound {
-        std::string_view name{};
-        std::optional<std::uint64_t>& value;
-        std::uint64_t most{};
-    };
-    const Bound known[] = {{"bytes", bounds.bytes, limits.key_bytes},
-                           {"keys", bounds.keys, limits.keys},
-                           {"sessions", bounds.sessions, limits.sessions}};
-    for (const auto& bound : known) {
-        if (bound.name != field.name || (field.name == "sessions" && !of_everything)) continue;
-        const auto number = parse_number(field.raw);
-        if (field.kind != JsonField::Kind::number || !number || *number > bound.most) {
-            return bad_field(field.name,
-                             "must be an integer from 0 to " + std::to_string(bound.most));
-        }
-        bound.value = *number;
-        return std::nullopt;
-    }
-    return bad_field(field.name, of_everything
-                                     ? "unknown field; valid fields: bytes, keys, sessions"
-                                     : "unknown field; valid fields: bytes, keys");
-}
+// A request changes only the limits that it names. Null lifts a limit.
+struct BoundChange {
+    std::optional<std::uint64_t> QuotaBounds::*bound{};
+    std::optional<std::uint64_t> value{};
+};
 
-Result<QuotaBounds, Problem> parse_bounds(const Call& call, bool of_everything) {
-    const auto fields = parse_json_object(call.request.body);
-    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-    QuotaBounds bounds;
-    for (const auto& field : *fields) {
-        if (auto problem = read_bound(field, of_everything, {}, bounds)) return *std::move(problem);
-    }
-    if (!bounds.any()) {
+Result<std::vector<BoundChange>, Problem> parse_bounds(const Call& call) {
+    static_assert(fields_of<QuotaBounds> == 3);
+    std::vector<BoundChange> changes;
+    const auto bound = [&changes](auto member, std::uint64_t most) -> as::Custom {
+        return [&changes, member, most](const JsonField& field) -> FieldFault {
+            const auto number = parse_number(field.raw);
+            if (field.kind != JsonField::Kind::null && (!number || *number > most))
+                return Unfit{"must be null or an integer from 0 to " + std::to_string(most)};
+            changes.push_back({member, number});
+            return std::nullopt;
+        };
+    };
+    const statemachine::Limits limits;
+    const BodyField table[] = {
+        {"bytes", bound(&QuotaBounds::bytes, limits.key_bytes)},
+        {"keys", bound(&QuotaBounds::keys, limits.keys)},
+        {"sessions", bound(&QuotaBounds::sessions, limits.sessions)},
+    };
+    // Sessions have no prefix, so only the quota of everything limits them.
+    const BodyTable rows = BodyTable(table).first(call.name.empty() ? 3 : 2);
+    if (const auto read = read_body(call.request.body, rows); !read) return read.error();
+    if (changes.empty()) {
         return Problem{ProblemCode::malformed_body,
                        "the body must set at least one limit; use DELETE to remove the quota"};
     }
-    return bounds;
+    return changes;
+}
+
+QuotaBounds bounds_of(const Machine& state, const std::string& prefix) {
+    for (const auto& view : state.quotas()) {
+        if (view.quota != nullptr && view.quota->prefix == prefix) return view.quota->bounds;
+    }
+    return {};
 }
 
 Response was_set(const Call& call, const core::Executed& executed) {
@@ -124,12 +124,16 @@ void list_quotas(const CallPtr& call) {
 
 void set_quota(const CallPtr& call) {
     static_assert(fields_of<statemachine::SetQuota> == 3);
-    auto bounds = parse_bounds(*call, call->name.empty());
-    if (!bounds) return respond(call, bounds.error());
-    execute(
-        call,
-        statemachine::SetQuota{call->name, *bounds, !call->name.empty() && only_replaces(*call)},
-        was_set);
+    const auto changes = parse_bounds(*call);
+    if (!changes) return respond(call, changes.error());
+    query(
+        call, {.timeout = call->services.options.request_timeout},
+        [call](const Machine& state) { return bounds_of(state, call->name); },
+        [changes = *changes](const CallPtr& back, QuotaBounds bounds, std::uint64_t) {
+            for (const auto& [bound, value] : changes) bounds.*bound = value;
+            const bool must_exist = bounds.any() && !back->name.empty() && only_replaces(*back);
+            execute(back, statemachine::SetQuota{back->name, bounds, must_exist}, was_set);
+        });
 }
 
 void remove_quota(const CallPtr& call) {

@@ -4,14 +4,14 @@
 #include <chrono>
 #include <utility>
 
-#include "api/consul/responses.h"
+#include "api/consul/messages.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/names.h"
 #include "api/numbers.h"
+#include "api/text.h"
 #include "base/base64.h"
 #include "base/hex.h"
-#include "statemachine/limits.h"
 
 namespace gavel::api {
 namespace {
@@ -33,24 +33,12 @@ std::string& append_uri(std::string& link, std::string_view text) {
 
 // Behind a name that reads like the cursor of another list: "7 key" of keys, "s7" of sessions, "7"
 // of a history. A name of Consul's API that ends like that gets it, too. Other names are cursors as
-// they are; so members of the first release take all of them. They read the mark as a part of the
-// name and go on behind it: its blanks keep that before "7 (old)" and other names that begin with
-// this one.
+// they are.
 constexpr std::string_view name_mark = "    /";
 
 bool needs_mark(std::string_view name) {
     return parse_number(name.substr(0, name.find(' '))) || parse_session_id(name) ||
            name.ends_with(name_mark);
-}
-
-Result<std::size_t, Problem> limit_of(const Call& call) {
-    const auto limit = call.parameters.number("limit");
-    if (!limit) return limit.error();
-    const auto count = limit->value_or(page_default);
-    if (count == 0 || count > page_max) {
-        return bad_parameter("limit", "must be from 1 to " + std::to_string(page_max));
-    }
-    return static_cast<std::size_t>(count);
 }
 
 }  // namespace
@@ -87,7 +75,7 @@ void deny_request(const CallPtr& call, const Problem& problem) {
 }
 
 bool is_refused_by(const statemachine::Machine& state, const CallPtr& call) {
-    auto problem = check_access(state.access(), state.globals().history_floor, call->auth);
+    auto problem = check_access(state.access(), call->auth);
     if (!problem) return false;
     call->services.mailbox.post(
         [call, problem = *std::move(problem)] { deny_request(call, problem); });
@@ -185,68 +173,29 @@ Response rule_response(const Call& call, const core::Executed& executed, Problem
     return json_response(200, json.take());
 }
 
-Problem bad_field(std::string_view name, std::string_view why) {
-    return {ProblemCode::malformed_body, std::string(name) + ": " + std::string(why)};
-}
-
-Result<std::string, Problem> metadata_field(const JsonField& field) {
-    if (field.kind != JsonField::Kind::object) return bad_field("metadata", "must be an object");
-    if (field.raw.size() > statemachine::metadata_bytes_max) {
-        return bad_field("metadata", "must not be longer than 4096 bytes");
-    }
-    // It stands in lists that everybody reads.
-    if (!numbers_are_readable(field.raw)) {
-        return bad_field("metadata",
-                         "contains a number that is out of range for other JSON parsers");
-    }
-    return std::string(field.raw);
-}
-
-Result<std::chrono::milliseconds, Problem> duration_field(const JsonField& field,
-                                                          std::chrono::milliseconds least,
-                                                          std::chrono::milliseconds most) {
-    const auto duration =
-        field.kind == JsonField::Kind::text ? parse_duration(field.text) : std::nullopt;
-    if (!duration) return bad_field(field.name, "must be a duration such as \"15s\"");
-    if (*duration < least || *duration > most) {
-        return bad_field(field.name, "must be between " + format_duration(least) + " and " +
-                                         format_duration(most));
-    }
-    return *duration;
-}
-
 Result<core::ReadOptions, Problem> read_options(const Call& call) {
     core::ReadOptions options;
     options.timeout = call.services.options.request_timeout;
     if (call.parameters.empty()) return options;
+    RequestReader request(call);
     if (const auto* consistency = call.parameters.find("consistency")) {
-        if (*consistency != "stale" && *consistency != "linearizable") {
-            return bad_parameter("consistency", "must be linearizable or stale");
-        }
         options.stale = *consistency == "stale";
+        if (!options.stale && *consistency != "linearizable")
+            request.reject("consistency", "must be linearizable or stale");
     }
-    const auto revision = call.parameters.number("min_revision");
-    if (!revision) return revision.error();
-    options.min_revision = revision->value_or(0);
-    return options;
+    options.min_revision = request.number("min_revision").value_or(0);
+    return request.result(options);
 }
 
 Result<Note, Problem> note_of(const Call& call) {
-    Note note;
-    const auto read = [&](const std::string* text, std::string_view field,
-                          std::string& into) -> std::optional<Problem> {
-        if (text == nullptr) return std::nullopt;
-        if (const auto unfit = check_label(*text)) {
-            return Problem{ProblemCode::bad_header, std::string(field) + ": " + unfit->why};
-        }
-        into = *text;
-        return std::nullopt;
-    };
-    if (auto problem = read(call.request.header("gavel-author"), "Gavel-Author", note.author))
-        return *std::move(problem);
-    if (auto problem = read(call.request.header("gavel-reason"), "Gavel-Reason", note.reason))
-        return *std::move(problem);
-    return note;
+    const auto* author = call.request.header("gavel-author");
+    const auto* reason = call.request.header("gavel-reason");
+    if (const auto unfit = author != nullptr ? check_label(*author) : std::nullopt)
+        return Problem{ProblemCode::bad_header, "Gavel-Author: " + unfit->why};
+    if (const auto unfit = reason != nullptr ? check_label(*reason) : std::nullopt)
+        return Problem{ProblemCode::bad_header, "Gavel-Reason: " + unfit->why};
+    return Note{author != nullptr ? *author : std::string(),
+                reason != nullptr ? *reason : std::string()};
 }
 
 Problem foreign_cursor() {
@@ -254,9 +203,11 @@ Problem foreign_cursor() {
 }
 
 Result<Page, Problem> page(const Call& call) {
-    const auto limit = limit_of(call);
-    if (!limit) return limit.error();
-    Page page{*limit, {}};
+    RequestReader request(call);
+    Page page{request.number("limit").value_or(page_default)};
+    if (page.limit == 0 || page.limit > page_max)
+        request.reject("limit", "must be from 1 to " + std::to_string(page_max));
+    if (request.problem()) return *request.problem();
     if (const auto* cursor = call.parameters.find("cursor")) {
         auto after = decode_cursor(*cursor);
         if (!after) return foreign_cursor();
@@ -289,7 +240,7 @@ Result<Page, Problem> page_of_names(const Call& call, std::string_view prefix) {
     if (is_marked) after.resize(after.size() - name_mark.size());
     // The place of a folder has one byte more than its name.
     const std::string_view name(after.data(), after.size() - (after.ends_with("/~") ? 1 : 0));
-    if (is_marked != needs_mark(after) || after.empty() || check_key_prefix(name) ||
+    if (is_marked != needs_mark(after) || after.empty() || check_consul_key_name(name) ||
         !after.starts_with(prefix)) {
         return foreign_cursor();
     }
@@ -302,17 +253,14 @@ std::string place_of_name(std::string name) {
 }
 
 Result<PageAt, Problem> page_at(const Call& call, std::string_view prefix) {
-    const auto limit = limit_of(call);
-    if (!limit) return limit.error();
-    PageAt page{.limit = *limit};
-    const auto* cursor = call.parameters.find("cursor");
-    if (cursor == nullptr) return page;
-    const auto place = decode_cursor(*cursor);
-    const auto blank = place ? std::min(place->find(' '), place->size()) : 0;
-    if (blank == 0 || blank == place->size()) return foreign_cursor();
-    page.revision = parse_number(std::string_view(*place).substr(0, blank));
-    page.after = place->substr(blank + 1);
-    if (!page.revision || page.after.empty() || check_key_prefix(page.after) ||
+    const auto asked = api::page(call);
+    if (!asked) return asked.error();
+    PageAt page{.limit = asked->limit};
+    if (call.parameters.find("cursor") == nullptr) return page;
+    std::string_view place = asked->after;
+    page.revision = parse_number(take_part(place, ' '));
+    page.after = place;
+    if (!page.revision || page.after.empty() || check_consul_key_name(page.after) ||
         !page.after.starts_with(prefix)) {
         return foreign_cursor();
     }
@@ -323,13 +271,6 @@ std::string place_at(statemachine::Revision revision, std::string_view after) {
     return std::to_string(revision).append(" ").append(after);
 }
 
-Result<std::string, Problem> prefix_of(const Call& call, NameCheck check) {
-    const auto* prefix = call.parameters.find("prefix");
-    if (prefix == nullptr) return std::string();
-    if (const auto unfit = check(*prefix)) return bad_parameter("prefix", unfit->why);
-    return *prefix;
-}
-
 Response end_page(JsonWriter& json, const Call& call, std::string_view last) {
     json.close(']');
     if (last.empty()) return json_response(200, json.close('}').take());
@@ -338,10 +279,8 @@ Response end_page(JsonWriter& json, const Call& call, std::string_view last) {
     auto response = json_response(200, json.close('}').take());
     std::string link = "<";
     append_uri(link, call.request.path()) += '?';
-    std::string_view rest = call.request.query();
-    while (!rest.empty()) {
-        const auto part = rest.substr(0, rest.find('&'));
-        rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+    for (std::string_view rest = call.request.query(); !rest.empty();) {
+        const auto part = take_part(rest, '&');
         if (percent_decode(part.substr(0, part.find('='))) != "cursor")
             append_uri(link, part).append("&");
     }

@@ -10,6 +10,7 @@
 #include "api/names.h"
 #include "api/problem.h"
 #include "api/query.h"
+#include "api/request_input.h"
 #include "base/result.h"
 
 // The resources' side of the table of routes, and what they share. Each handler answers its call,
@@ -27,6 +28,7 @@ void end_session(const CallPtr& call);
 void acquire_lock(const CallPtr& call);
 void acquire_locks(const CallPtr& call);
 void release_lock(const CallPtr& call);
+void resume_locks(const CallPtr& call);
 void explain_lock(const CallPtr& call);
 void list_locks(const CallPtr& call);
 
@@ -38,6 +40,10 @@ void delete_key(const CallPtr& call);
 // key_list.cc, folder_list.cc
 void list_keys(const CallPtr& call);
 void list_folder(const CallPtr& call);
+// Returns null if the range has no key after that name.
+statemachine::Ptr<statemachine::KeyValue> first_key_in(const statemachine::Machine& state,
+                                                       const statemachine::NameRange& range,
+                                                       const std::string& after);
 
 // transactions.cc
 void transact(const CallPtr& call);
@@ -62,7 +68,6 @@ void remove_quota(const CallPtr& call);
 // watch.cc
 void watch(const CallPtr& call);
 void stream_events(const CallPtr& call);
-void wait_for_key(const CallPtr& call, core::ReadOptions options, std::chrono::milliseconds wait);
 
 // pulse.cc, latest_changes.cc
 void get_pulse(const CallPtr& call);
@@ -75,13 +80,15 @@ std::string_view to_string(statemachine::Role role);
 // The number in the path. What is no number at all names no member, and is answered so.
 std::optional<statemachine::MemberNumber> member_of(const CallPtr& call);
 Problem lack_of_state();
-// member_responses.cc: to a change that is decided.
+// member_responses.cc
+const core::MemberView* view_of_member(const core::Status& status, statemachine::MemberNumber id);
+// These respond to a change that is decided.
 void answer_added(const CallPtr& call, const statemachine::MembersChanged& changed, bool joins);
-void answer_once_settled(const CallPtr& call, const statemachine::MembersChanged& changed);
-// The same within the time of a call that came `since`. `instead` takes the place of the success.
-void answer_once_settled(const CallPtr& call, const statemachine::MembersChanged& changed,
-                         std::chrono::steady_clock::time_point since,
-                         std::optional<core::Failure> instead);
+// It waits within the time of a call that came `since`. `instead` takes the place of the success.
+void answer_once_settled(
+    const CallPtr& call, const statemachine::MembersChanged& changed,
+    std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now(),
+    std::optional<core::Failure> instead = {});
 // member_changes.cc
 void add_member(const CallPtr& call);
 void replace_voters(const CallPtr& call);
@@ -94,7 +101,7 @@ void remove_member(const CallPtr& call);
 void get_access(const CallPtr& call);
 void enable_access(const CallPtr& call);
 void explain_access(const CallPtr& call);
-// identities.cc
+// access_documents.cc
 void list_policies(const CallPtr& call);
 void get_policy(const CallPtr& call);
 void set_policy(const CallPtr& call);
@@ -103,17 +110,16 @@ void list_identities(const CallPtr& call);
 void get_identity(const CallPtr& call);
 void set_identity(const CallPtr& call);
 void remove_identity(const CallPtr& call);
+void list_issuers(const CallPtr& call);
+void get_issuer(const CallPtr& call);
+void put_issuer(const CallPtr& call);
+void delete_issuer(const CallPtr& call);
 // tokens.cc
 void list_tokens(const CallPtr& call);
 void create_token(const CallPtr& call);
 void revoke_token(const CallPtr& call);
 void invite_member(const CallPtr& call);
 void rotate_token(const CallPtr& call);
-// issuers.cc, sign_in.cc
-void list_issuers(const CallPtr& call);
-void get_issuer(const CallPtr& call);
-void put_issuer(const CallPtr& call);
-void delete_issuer(const CallPtr& call);
 void sign_in(const CallPtr& call);
 
 // upgrade.cc
@@ -124,6 +130,7 @@ void hand_leadership_over(const CallPtr& call);
 
 // backup.cc
 void get_backup(const CallPtr& call);
+void confirm_backup(const CallPtr& call);
 
 // status.cc, health.cc, metrics.cc, documents.cc, web_ui.cc
 void get_status(const CallPtr& call);
@@ -164,20 +171,11 @@ Problem refusal(const Call& call, const core::Executed& executed);
 // The same of an outcome that the resource has its own words for.
 Problem refusal(const Call& call, const core::Executed& executed, Problem problem);
 
-// Of a schema or a quota: the call has "If-Match: *", and the level lets the command say so.
+// Of a schema or a quota: the call has "If-Match: *".
 bool only_replaces(const Call& call);
 Problem nothing_to_replace();
 // Returns the response to setting or removing a schema or a quota.
 Response rule_response(const Call& call, const core::Executed& executed, Problem not_found);
-
-Problem bad_field(std::string_view name, std::string_view why);
-// The field "metadata" of a body: a JSON object, kept as it was written.
-Result<std::string, Problem> metadata_field(const JsonField& field);
-
-// A field of a body that is a duration from `least` to `most`.
-Result<std::chrono::milliseconds, Problem> duration_field(const JsonField& field,
-                                                          std::chrono::milliseconds least,
-                                                          std::chrono::milliseconds most);
 
 // The consistency, min_revision and timeout that the call's parameters ask for.
 Result<core::ReadOptions, Problem> read_options(const Call& call);
@@ -292,6 +290,8 @@ void read_with_leases(const CallPtr& call, Take take, SessionsOf sessions_of, Re
 // Calls `then` with the member's status, on the HTTP thread.
 using StatusThen = std::function<void(const CallPtr& call, const core::Status& status)>;
 void look_at_status(const CallPtr& call, StatusThen then);
+// The same after a delay, unless the client has disconnected by then.
+void look_at_status_after(const CallPtr& call, std::chrono::milliseconds delay, StatusThen then);
 // Answers with what `render` makes of the member's status.
 void with_status(const CallPtr& call,
                  std::function<Response(const Call&, const core::Status&)> render);
@@ -323,8 +323,6 @@ struct PageAt {
 };
 Result<PageAt, Problem> page_at(const Call& call, std::string_view prefix);
 std::string place_at(statemachine::Revision revision, std::string_view after);
-// The prefix that names in the list are to have; empty when none is asked for.
-Result<std::string, Problem> prefix_of(const Call& call, NameCheck check);
 // Ends the list and the document that it stands in. What follows `last` is on the next page; empty:
 // there is none.
 Response end_page(JsonWriter& json, const Call& call, std::string_view last);

@@ -1,19 +1,13 @@
 #include <algorithm>
-#include <chrono>
-#include <memory>
 #include <optional>
+#include <span>
 
-#include "api/access/authorisation.h"
 #include "api/names.h"
-#include "api/numbers.h"
 #include "api/resources/guard.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
-#include "api/write/deduplication.h"
-#include "api/write/validation.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
-#include "statemachine/access/required_permissions.h"
 
 namespace gavel::api {
 namespace {
@@ -21,196 +15,154 @@ namespace {
 using statemachine::Machine;
 using statemachine::Revision;
 using statemachine::RollBack;
-using statemachine::RollBackPlan;
 using statemachine::RolledBack;
 
 constexpr std::size_t changes_listed_max = 1'000;
 
-// Where it is to go, and back to when.
-struct RollBackWish {
-    std::optional<std::string> key{};
-    std::optional<std::string> prefix{};
-    std::optional<Revision> to{};
-    std::optional<std::string> reason{};
-    std::optional<Revision> if_as_at{};
-};
-
-std::optional<Problem> read_roll_back_field(const JsonField& field, RollBackWish& wish) {
-    static_assert(fields_of<RollBack> == 8);
-    const bool is_text = field.kind == JsonField::Kind::text;
-    const auto unfit = [&](std::string_view why) { return bad_field(field.name, why); };
-    if (field.name == "to_revision" || field.name == "if_as_at") {
-        auto& revision = field.name == "to_revision" ? wish.to : wish.if_as_at;
-        revision = parse_number(field.raw);
-        if (field.kind != JsonField::Kind::number || !revision) {
-            return unfit("must be a non-negative integer below 2^53");
-        }
-    } else if (field.name == "key" || field.name == "prefix" || field.name == "reason") {
-        if (!is_text) return unfit("must be a string");
-        const auto why = field.name == "key"      ? check_key_name(field.text)
-                         : field.name == "prefix" ? check_key_prefix(field.text)
-                                                  : check_label(field.text);
-        if (why) return unfit(why->why);
-        (field.name == "key"      ? wish.key
-         : field.name == "prefix" ? wish.prefix
-                                  : wish.reason) = field.text;
-    } else {
-        return unfit("unknown field; valid fields: key, prefix, to_revision, if_as_at, reason");
-    }
+FieldFault add_exception(const JsonField& name, RollBack& command) {
+    if (name.kind != JsonField::Kind::text) return Unfit{"must contain only strings"};
+    if (const auto unfit = check_key_or_tree(name.text)) return Unfit{"each name " + unfit->why};
+    command.except.push_back(name.text);
     return std::nullopt;
 }
 
+FieldFault require_true(const JsonField& field) {
+    if (field.raw == "true") return std::nullopt;
+    return Unfit{"must be true or omitted"};
+}
+
 Result<RollBack, Problem> parse_roll_back(const Call& call) {
-    const auto fields = parse_json_object(call.request.body);
-    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-    RollBackWish wish;
-    for (const auto& field : *fields) {
-        if (auto problem = read_roll_back_field(field, wish)) return *std::move(problem);
-    }
-    if (wish.key.has_value() == wish.prefix.has_value()) {
-        return bad_field("key", "exactly one of key and prefix is required");
-    }
-    if (!wish.to) return bad_field("to_revision", "is required");
-    auto guard = guard_of(call);
-    if (!guard) return guard.error();
-    auto note = note_of(call);
-    if (!note) return note.error();
-    if (wish.reason && !note->reason.empty()) {
+    static_assert(fields_of<RollBack> == 9);
+    RollBack command;
+    Revision if_as_at = 0;
+    const auto except = [&command](const JsonField& name) { return add_exception(name, command); };
+    const BodyField table[] = {
+        {"key", as::Text{command.target, check_key_name}},
+        {"prefix", as::Text{command.target, check_key_prefix}},
+        {"all", as::Custom(require_true)},
+        {"except", as::Array{.most = statemachine::rollback_exceptions_max,
+                             .read_element = except,
+                             .if_not_array = "must be a JSON array"}},
+        {"to_revision", as::Number{command.to}},
+        {"if_as_at", as::Number{if_as_at}},
+        {"reason", as::Text{command.reason, check_label}},
+    };
+    const auto fields = read_body(call.request.body, table);
+    if (!fields) return fields.error();
+    const auto has = [&](std::string_view name) { return find_field(*fields, name) != nullptr; };
+    if (int{has("key")} + int{has("prefix")} + int{has("all")} != 1)
+        return bad_field("key", "exactly one of key, prefix and all is required");
+    if (has("prefix") && command.target.empty())
+        return bad_field("prefix", R"(must not be empty; "all":true selects every key)");
+    if (has("key") && !command.except.empty())
+        return bad_field("except", "cannot be combined with key");
+    if (!has("to_revision")) return bad_field("to_revision", "is required");
+    command.is_prefix = !has("key");
+    if (has("if_as_at")) command.if_as_at = if_as_at;
+
+    RequestReader request(call);
+    command.guard = request.take(guard_of(call));
+    Note note = request.take(note_of(call));
+    if (request.problem()) return *request.problem();
+    if (has("reason") && !note.reason.empty())
         return bad_field("reason", "cannot be combined with the Gavel-Reason header");
+    command.author = std::move(note.author);
+    if (!has("reason")) command.reason = std::move(note.reason);
+    return command;
+}
+
+using Refused = statemachine::RollBackRefused;
+
+// `newest` is the revision before the command, which the outcome does not contain.
+Problem roll_back_problem(const RollBack& command, const statemachine::Outcome& outcome,
+                          Revision newest) {
+    if (std::holds_alternative<statemachine::KeyNotFound>(outcome)) {
+        return {ProblemCode::key_not_found,
+                (command.is_prefix ? "no key to roll back starts with '" : "no key is named '") +
+                    command.target + "', now or in the history"};
     }
-    return RollBack{.target = wish.key ? *std::move(wish.key) : *std::move(wish.prefix),
-                    .is_prefix = !wish.key,
-                    .to = *wish.to,
-                    .author = std::move(note->author),
-                    .guard = *std::move(guard),
-                    .reason = wish.reason ? *std::move(wish.reason) : std::move(note->reason),
-                    .if_as_at = wish.if_as_at};
-}
-
-Revision latest_named_by(const RollBack& command) {
-    return std::max(command.to, command.if_as_at.value_or(0));
-}
-
-// The outcome does not say which revision is the newest.
-Problem roll_back_problem(const statemachine::Outcome& outcome, Revision to, Revision newest) {
-    using Refused = statemachine::RollBackRefused;
     const auto* refused = std::get_if<Refused>(&outcome);
-    const bool is_future = refused != nullptr && refused->reason == Refused::Reason::future;
-    return is_future ? in_the_future(to, newest) : to_problem(outcome);
+    if (refused == nullptr || refused->reason != Refused::Reason::future)
+        return to_problem(outcome);
+    return in_the_future(std::max(command.to, command.if_as_at.value_or(0)), newest);
 }
 
-void write_counts(JsonWriter& json, Revision to, const RolledBack& counts) {
-    static_assert(fields_of<RolledBack> == 2);
-    json.number("to_revision", to).number("restored", counts.restored);
-    json.number("deleted", counts.deleted);
-}
-
-struct Planned {
-    RollBackPlan plan{};
-    Revision to{};
-    Revision applied{};
-    statemachine::FormatLevel level{};
-};
-
-Response foreseen(const Planned& planned) {
-    static_assert(fields_of<statemachine::RollBackPlan> == 2);
-    const auto& changes = planned.plan.changes;
-    RolledBack counts;
-    for (const auto& each : changes) ++(each.past ? counts.restored : counts.deleted);
-    JsonWriter json;
-    json.open('{').flag("dry_run", true).number("revision", planned.applied);
-    write_counts(json, planned.to, counts);
-    json.key("changes").open('[');
-    for (std::size_t i = 0; i < std::min(changes.size(), changes_listed_max); ++i) {
-        const auto& [present, past] = changes[i];
-        json.open('{').text("key", past ? past->key : present->key);
-        json.text("kind", past ? "put" : "delete").close('}');
-    }
-    auto response = json_response(200, json.close(']').close('}').take());
-    response.applied = planned.applied;
-    return response;
-}
-
-statemachine::Permissions needs_at(statemachine::FormatLevel level, const RollBack& command) {
-    statemachine::Permissions needs = required_permissions(command);
-    if (level >= statemachine::files_level) {
-        for (auto& need : condition_permissions(command)) needs.push_back(std::move(need));
-    }
-    return needs;
-}
-
-void plan(const CallPtr& call, const RollBack& command, statemachine::FormatLevel judged_at) {
-    if (command.if_as_at && call->services.gateway.level() < statemachine::signature_level)
-        return respond(call, to_problem(core::Failure{core::Failure::Kind::needs_level}, false));
-    auto options = read_options(*call);
-    if (!options) return respond(call, options.error());
-    options->large = true;
-    const auto deadline = std::chrono::steady_clock::now() + call->services.options.request_timeout;
+// An outcome names one key that blocks a rollback. The caller needs all of them to get past.
+void refuse_roll_back(const CallPtr& call, const RollBack& command, const Problem& problem) {
+    const bool may_be_blocked =
+        problem.code == ProblemCode::compacted || problem.code == ProblemCode::key_is_ephemeral;
+    if (!may_be_blocked || !command.is_prefix) return respond(call, problem);
     query(
-        call, *options,
-        [command](const Machine& state) {
-            return std::make_shared<const Planned>(
-                Planned{state.plan(command), command.to, state.applied(), state.globals().level});
+        call, {.stale = true, .timeout = call->services.options.request_timeout, .large = true},
+        [command](const Machine& state) { return state.plan(command).blocking; },
+        [problem](const CallPtr& back, const std::vector<std::string>& keys, std::uint64_t) {
+            Problem explained = problem;
+            JsonWriter json;
+            if (!keys.empty()) explained.members += ',' + json.texts("blocking_keys", keys).take();
+            respond(back, explained);
         },
-        [deadline, command, judged_at](
-            const CallPtr& back, const std::shared_ptr<const Planned>& planned, std::uint64_t) {
-            // The member has caught up across a rise, and the state that answers sets the rights.
-            if (const auto level = planned->level; level > judged_at) {
-                return require_rights(
-                    back, needs_at(level, command),
-                    [command, level](const CallPtr& to) { plan(to, command, level); });
-            }
-            if (const auto& refused = planned->plan.refused) {
-                return respond(
-                    back, roll_back_problem(*refused, latest_named_by(command), planned->applied));
-            }
-            validate_rollback_plan(back, planned->plan, deadline,
-                                   [back, planned](const std::optional<Problem>& violation) {
-                                       if (violation) return respond(back, *violation);
-                                       const auto listed = std::min(planned->plan.changes.size(),
-                                                                    changes_listed_max);
-                                       answer_in_turn(back, listed * item_bytes,
-                                                      [planned] { return foreseen(*planned); });
-                                   });
-        });
+        [problem](const CallPtr& back, core::Failure) { respond(back, problem); });
 }
 
-void carry_out_roll_back(const CallPtr& call, const RollBack& command) {
-    const Revision to = command.to;
-    execute(call, command,
-            [to, latest = latest_named_by(command)](const CallPtr& back,
-                                                    const core::Executed& executed) {
-                const auto* counts = std::get_if<RolledBack>(&executed.outcome);
-                if (counts == nullptr) {
-                    auto problem =
-                        roll_back_problem(executed.outcome, latest, executed.revision - 1);
-                    return respond(back, refusal(*back, executed, std::move(problem)));
-                }
-                JsonWriter json;
-                json.open('{').number("revision", executed.revision);
-                write_counts(json, to, *counts);
-                auto response = json_response(200, json.close('}').take());
-                response.applied = executed.applied;
-                back->respond(std::move(response));
-            });
+void write_counts(JsonWriter& json, Revision revision, Revision to, const RolledBack& counts) {
+    static_assert(fields_of<RolledBack> == 2);
+    json.number("revision", revision).number("to_revision", to);
+    json.number("restored", counts.restored).number("deleted", counts.deleted);
+}
+
+void respond_to_preview(const CallPtr& call, const RollBack& command,
+                        const statemachine::Applied& applied) {
+    if (!std::holds_alternative<RolledBack>(applied.outcome)) {
+        return refuse_roll_back(call, command,
+                                roll_back_problem(command, applied.outcome, applied.revision));
+    }
+    const std::size_t listed = std::min(applied.events.size(), changes_listed_max);
+    answer_in_turn(call, listed * item_bytes, [applied, listed, to = command.to] {
+        JsonWriter json;
+        json.open('{').flag("dry_run", true);
+        write_counts(json, applied.revision, to, std::get<RolledBack>(applied.outcome));
+        json.key("changes").open('[');
+        for (const auto& event : std::span(applied.events).first(listed)) {
+            const bool is_put = std::holds_alternative<statemachine::KeyPutEvent>(event.body);
+            json.open('{').text("key", statemachine::subject_of(event.body).name);
+            json.text("kind", is_put ? "put" : "delete").close('}');
+        }
+        auto response = json_response(200, json.close(']').close('}').take());
+        response.applied = applied.revision;
+        return response;
+    });
+}
+
+void respond_to_roll_back(const CallPtr& call, const RollBack& command,
+                          const core::Executed& executed) {
+    const auto* counts = std::get_if<RolledBack>(&executed.outcome);
+    if (counts == nullptr) {
+        auto problem = roll_back_problem(command, executed.outcome, executed.revision - 1);
+        return refuse_roll_back(call, command, refusal(*call, executed, std::move(problem)));
+    }
+    JsonWriter json;
+    write_counts(json.open('{'), executed.revision, command.to, *counts);
+    auto response = json_response(200, json.close('}').take());
+    response.applied = executed.applied;
+    call->respond(std::move(response));
 }
 
 }  // namespace
 
 void roll_back(const CallPtr& call) {
-    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
-    auto command = parse_roll_back(*call);
-    if (!command) return respond(call, command.error());
-    const auto dry_run = call->parameters.flag("dry_run");
-    if (!dry_run) return respond(call, dry_run.error());
-    // What it would bring back is read before any command is judged.
-    const auto level = call->services.gateway.level();
-    auto needs = needs_at(level, *command);
-    require_rights(
-        call, std::move(needs),
-        [command = *std::move(command), dry_run = *dry_run, level](const CallPtr& allowed) {
-            dry_run ? plan(allowed, command, level) : carry_out_roll_back(allowed, command);
-        });
+    RequestReader request(*call);
+    const RollBack command = request.take(parse_roll_back(*call));
+    const bool dry_run = request.flag("dry_run");
+    if (request.problem()) return respond(call, *request.problem());
+    if (dry_run) {
+        return preview(call, command,
+                       [command](const CallPtr& back, const statemachine::Applied& applied) {
+                           respond_to_preview(back, command, applied);
+                       });
+    }
+    execute(call, command, [command](const CallPtr& back, const core::Executed& executed) {
+        respond_to_roll_back(back, command, executed);
+    });
 }
 
 }  // namespace gavel::api

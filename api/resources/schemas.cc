@@ -77,9 +77,6 @@ Response schema_was_set(const Call& call, const core::Executed& executed) {
 
 // Holds what is there to a schema that is to be set.
 struct Check {
-    Check(std::string text, JsonSchema schema_of_text)
-        : command_text(std::move(text)), schema(std::move(schema_of_text)) {}
-
     std::string command_text;
     JsonSchema schema;
     bool only_checks{};
@@ -104,10 +101,9 @@ std::string found(const Check& check) {
     json.number("keys_checked", check.checked).flag("complete", check.complete);
     json.key("conflicts").open('[');
     for (const auto& conflict : check.conflicts) {
-        json.open('{').text("key", conflict.key).key("violations");
-        JsonWriter violations;
-        write_violations(violations, conflict.reasons);
-        json.raw(violations.take()).close('}');
+        write_violations(json.open('{').text("key", conflict.key).key("violations"),
+                         conflict.reasons);
+        json.close('}');
     }
     return json.close(']').take();
 }
@@ -136,19 +132,6 @@ void finish(const CallPtr& call, const CheckPtr& check) {
             statemachine::SetSchema{
                 call->name, std::move(check->command_text), {}, only_replaces(*call)},
             schema_was_set);
-}
-
-struct Piece {
-    std::vector<Ptr<KeyValue>> keys{};
-    bool last{};
-};
-
-// The next few keys that the schema would govern.
-Piece next_piece(const Machine& state, const std::string& prefix, const std::string& after) {
-    Piece piece{.keys = state.keys(prefix, after, read_at_once + 1), .last = false};
-    piece.last = piece.keys.size() <= read_at_once;
-    if (!piece.last) piece.keys.pop_back();
-    return piece;
 }
 
 bool is_governed_by_another(const Call& call, const std::string& key) {
@@ -192,19 +175,19 @@ void check_further(const CallPtr& call, const CheckPtr& check) {
 }
 
 void read_more(const CallPtr& call, const CheckPtr& check) {
-    core::ReadOptions options;
-    options.timeout = call->services.options.request_timeout;
     query(
-        call, options,
+        call, {.timeout = call->services.options.request_timeout},
         [prefix = call->name, after = check->after](const Machine& state) {
-            return next_piece(state, prefix, after);
+            return state.keys(prefix, after, read_at_once + 1);
         },
-        [check](const CallPtr& back, const Piece& piece, std::uint64_t applied) {
+        [check](const CallPtr& back, const std::vector<Ptr<KeyValue>>& keys,
+                std::uint64_t applied) {
             if (check->revision == 0) check->revision = applied;
-            check->keys = piece.keys;
+            check->keys = keys;
             check->next = 0;
-            check->is_last = piece.last;
-            back->services.mailbox.in_turn(bytes_to_tell(piece.keys), [back, check] {
+            check->is_last = keys.size() <= read_at_once;
+            if (!check->is_last) check->keys.pop_back();
+            back->services.mailbox.in_turn(bytes_to_tell(check->keys), [back, check] {
                 if (!back->is_gone()) check_further(back, check);
             });
         });
@@ -233,23 +216,22 @@ void get_schema(const CallPtr& call) {
 
 void set_schema(const CallPtr& call) {
     static_assert(fields_of<statemachine::SetSchema> == 4);
-    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
-    const auto only_checks = call->parameters.flag("check");
-    if (!only_checks) return respond(call, only_checks.error());
-    const auto force = call->parameters.permission("force");
-    if (!force) return respond(call, force.error());
+    RequestReader request(*call);
+    const bool only_checks = request.flag("check");
+    const bool force = request.permission("force");
+    if (request.problem()) return respond(call, *request.problem());
     if (call->request.body.size() > statemachine::schema_bytes_max) {
         return respond(call, {ProblemCode::body_too_large, "a schema must not exceed 64 KiB"});
     }
     auto schema = JsonSchema::compile(call->request.body);
     if (!schema) return respond(call, {ProblemCode::bad_schema, schema.error().why});
-    if (*force && !*only_checks) {
+    if (force && !only_checks) {
         return execute(
             call, statemachine::SetSchema{call->name, call->request.body, {}, only_replaces(*call)},
             schema_was_set);
     }
-    const auto check = std::make_shared<Check>(call->request.body, *std::move(schema));
-    check->only_checks = *only_checks;
+    const auto check =
+        std::make_shared<Check>(Check{call->request.body, *std::move(schema), only_checks});
     const auto look = [check](const CallPtr& back) {
         check->deadline = std::chrono::steady_clock::now() + back->services.options.request_timeout;
         read_more(back, check);
@@ -258,11 +240,10 @@ void set_schema(const CallPtr& call) {
     statemachine::Permissions needs = call->auth.needs;
     needs.push_back({statemachine::Permission::Kind::prefix, statemachine::Realm::config,
                      statemachine::verb::read, call->name});
-    require_rights(
-        call, std::move(needs), [look, only_checks = *only_checks](const CallPtr& allowed) {
-            only_checks ? look(allowed)
-                        : respond_if_repeated(allowed, finish_with(schema_was_set), look);
-        });
+    require_rights(call, std::move(needs), [look, only_checks](const CallPtr& allowed) {
+        only_checks ? look(allowed)
+                    : respond_if_repeated(allowed, finish_with(schema_was_set), look);
+    });
 }
 
 void remove_schema(const CallPtr& call) {

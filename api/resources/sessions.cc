@@ -1,13 +1,13 @@
 #include <algorithm>
-#include <charconv>
 
 #include "api/access/authorisation.h"
-#include "api/consul/ids.h"
+#include "api/consul/entries.h"
 #include "api/durations.h"
 #include "api/json/json.h"
+#include "api/legacy/ask_first.h"
 #include "api/names.h"
 #include "api/numbers.h"
-#include "api/resources/lock_details.h"
+#include "api/resources/holders.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/write/deduplication.h"
@@ -125,7 +125,7 @@ SessionList take_sessions(const Machine& state, const Call& call, SessionId afte
 
 void write_session(JsonWriter& json, const SessionView& view, const core::Leases& leases,
                    bool listed = false) {
-    static_assert(fields_of<Session> == 13);
+    static_assert(fields_of<Session> == 14);
     const auto& session = *view.session;
     json.open('{').text("id", session_id(session.id)).text("name", session.name);
     json.text("ttl", format_duration(milliseconds(session.ttl)));
@@ -162,8 +162,6 @@ Response sessions_listed(const Call& call, const SessionList& list, const core::
         end_page(json, call, more ? session_id(views[count - 1].session->id) : ""));
 }
 
-std::string session_path(SessionId id) { return "/v1/sessions/" + session_id(id); }
-
 Problem not_found(SessionId id) {
     return to_problem(statemachine::Outcome(statemachine::SessionNotFound{id}));
 }
@@ -178,65 +176,33 @@ std::optional<SessionId> session_of(const CallPtr& call) {
     return id;
 }
 
-std::optional<Problem> read_session_field(const JsonField& field, const ServerOptions& options,
-                                          statemachine::OpenSession& into) {
-    static_assert(fields_of<statemachine::OpenSession> == 6);
-    if (field.name == "name") {
-        if (field.kind != JsonField::Kind::text) return bad_field("name", "must be a string");
-        if (const auto unfit = check_label(field.text)) return bad_field("name", unfit->why);
-        into.name = field.text;
-    } else if (field.name == "ttl") {
-        const auto ttl = duration_field(field, options.ttl_min, options.ttl_max);
-        if (!ttl) return ttl.error();
-        into.ttl = ttl->count();
-    } else if (field.name == "lock_delay") {
-        const auto delay = duration_field(field, milliseconds(0), options.lock_delay_max);
-        if (!delay) return delay.error();
-        into.lock_delay = delay->count();
-    } else if (field.name == "metadata") {
-        auto metadata = metadata_field(field);
-        if (!metadata) return metadata.error();
-        into.metadata = *std::move(metadata);
-    } else if (field.name == "ends_with_locks") {
-        if (field.kind != JsonField::Kind::boolean)
-            return bad_field(field.name, "must be true or false");
-        into.ends_with_locks = field.raw == "true";
-    } else {
-        return bad_field(
-            field.name,
-            "unknown field; valid fields: name, ttl, lock_delay, metadata, ends_with_locks");
-    }
-    return std::nullopt;
-}
-
 Result<statemachine::OpenSession, Problem> parse_open(const Call& call) {
+    static_assert(fields_of<statemachine::OpenSession> == 6);
     const auto& options = call.services.options;
-    statemachine::OpenSession command;
-    command.ttl = options.ttl_default.count();
-    if (call.request.body.empty()) return command;
-    const auto fields = parse_json_object(call.request.body);
-    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-    for (const auto& field : *fields) {
-        if (auto problem = read_session_field(field, options, command)) return *std::move(problem);
-    }
+    statemachine::OpenSession command{.ttl = options.ttl_default.count()};
+    const BodyField table[] = {
+        {"name", as::Text{command.name, check_label}},
+        {"ttl", as::Duration{command.ttl, options.ttl_min, options.ttl_max}},
+        {"lock_delay", as::Duration{command.lock_delay, {}, options.lock_delay_max}},
+        {"metadata", as::Metadata{command.metadata}},
+        {"ends_with_locks", as::Flag{command.ends_with_locks}},
+    };
+    const auto fields = read_body(call.request.body, table, {.may_be_empty = true});
+    if (!fields) return fields.error();
     return command;
 }
 
-Response opened(const SessionView& view, const core::Leases& leases) {
+// Of a session that is gone, or could not be read, only the ID is known.
+Response opened(SessionId id, const SessionView& view, const core::Leases& leases) {
     JsonWriter json;
-    write_session(json, view, leases);
+    if (view.session != nullptr) {
+        write_session(json, view, leases);
+    } else {
+        write_expires_in(json.open('{').text("id", session_id(id)), leases, id);
+        json.close('}');
+    }
     auto response = json_response(201, json.take());
-    response.add("Location", session_path(view.session->id));
-    return response;
-}
-
-// It was made, and no more is known of it.
-Response opened_once(SessionId id, const core::Leases& leases) {
-    JsonWriter json;
-    json.open('{').text("id", session_id(id));
-    write_expires_in(json, leases, id);
-    auto response = json_response(201, json.close('}').take());
-    response.add("Location", session_path(id));
+    response.add("Location", "/v1/sessions/" + session_id(id));
     return response;
 }
 
@@ -254,8 +220,7 @@ void answer_opened(const CallPtr& call, SessionId id, const core::Executed& exec
         [id, repeated = executed.repeated](const CallPtr& back, const SessionView& found,
                                            std::uint64_t applied) {
             const auto answer = [back, id, found, applied](const core::Leases& leases) {
-                auto response =
-                    found.session != nullptr ? opened(found, leases) : opened_once(id, leases);
+                auto response = opened(id, found, leases);
                 response.applied = applied;
                 back->respond(std::move(response));
             };
@@ -263,7 +228,7 @@ void answer_opened(const CallPtr& call, SessionId id, const core::Executed& exec
             if (repeated) return with_leases(back, {id}, answer);
             answer({{id, milliseconds(found.session->ttl)}});
         },
-        [id](const CallPtr& back, core::Failure) { back->respond(opened_once(id, {})); });
+        [id](const CallPtr& back, core::Failure) { back->respond(opened(id, {}, {})); });
 }
 
 // What a session holds, as far as this member has come.
@@ -310,6 +275,26 @@ void answer_kept(const CallPtr& call, SessionId id, const core::KeptAlive& answe
         [id, answer](const CallPtr& back, core::Failure) { back->respond(kept(id, answer, {})); });
 }
 
+// A session that was asked to stop learns by whom and why. The read is linearizable, because the
+// leader may have refused the keep-alive before this member applied the dismissal.
+void answer_not_kept(const CallPtr& call, SessionId id) {
+    query(
+        call, {.timeout = std::chrono::milliseconds(500)},
+        [id](const Machine& state) { return state.session(id); },
+        [id](const CallPtr& back, const Ptr<Session>& session, std::uint64_t) {
+            Problem problem = not_found(id);
+            if (session != nullptr && session->dismissed != 0) {
+                JsonWriter json;
+                write_dismissal(json.open('{'), *session);
+                problem.members += ',' + json.take().substr(1);
+                problem.detail = "session " + session_id(id) +
+                                 " was asked to stop: stop its work, then release its locks";
+            }
+            respond(back, problem);
+        },
+        [id](const CallPtr& back, core::Failure) { respond(back, not_found(id)); });
+}
+
 }  // namespace
 
 void open_session(const CallPtr& call) {
@@ -345,8 +330,7 @@ void list_sessions(const CallPtr& call) {
     const auto asked = page(*call);
     if (!asked) return respond(call, asked.error());
     const auto after = asked->after.empty() ? 0 : parse_session_id(asked->after);
-    if (!after)
-        return respond(call, bad_parameter("cursor", "must be a cursor from a previous response"));
+    if (!after) return respond(call, foreign_cursor());
     const auto limit = asked->limit;
     const auto list = [after = *after, limit](const CallPtr& allowed) {
         read_with_leases(
@@ -370,64 +354,42 @@ void list_sessions(const CallPtr& call) {
 void keep_session_alive(const CallPtr& call) {
     const auto id = session_of(call);
     if (!id) return;
-    const auto timeout = call->services.options.request_timeout;
-    call->services.gateway.keep_alive(
-        *id, call->auth.principal.caller, timeout, [call, id = *id](core::KeepAliveResult result) {
-            call->services.mailbox.post([call, id, result] {
-                if (const auto* failure = std::get_if<core::Failure>(&result)) {
-                    // Nothing is replicated by a keep-alive: whatever became of it, it can be
-                    // repeated.
-                    return respond(call, to_problem(*failure, true));
-                }
-                if (const auto* denied = std::get_if<statemachine::Denied>(&result)) {
-                    return deny_request(call, problem_of(*call, *denied));
-                }
-                const auto& answer = std::get<core::KeptAlive>(result);
-                if (!answer.found) return respond(call, not_found(id));
-                answer_kept(call, id, answer);
-            });
+    renew_lease(
+        call, *id, [](const CallPtr& back, SessionId session, const core::KeptAlive& answer) {
+            answer.found ? answer_kept(back, session, answer) : answer_not_kept(back, session);
         });
 }
 
 namespace {
 
 void answer_ended(const CallPtr& call, std::uint64_t applied) {
-    Response response;
-    response.status = 204;
-    response.applied = applied;
-    call->respond(std::move(response));
+    call->respond({.status = 204, .applied = applied});
 }
 
-// The session of one who held much goes on ending command by command: he is told when all is free.
-// It has ended, whatever becomes of these commands: where one fails the leader sees to the rest.
-void free_the_rest(const CallPtr& call, SessionId id, std::uint64_t applied) {
-    submit_follow_up(call, statemachine::EndSession{id},
-                     [id, applied](const CallPtr& back, const core::SubmitResult& result) {
-                         const auto* further = std::get_if<core::Executed>(&result);
-                         if (further == nullptr) return answer_ended(back, applied);
-                         const bool more =
-                             std::holds_alternative<statemachine::SessionEnding>(further->outcome);
-                         if (more) return free_the_rest(back, id, further->applied);
-                         answer_ended(back, further->applied);
-                     });
+void answer_end(const CallPtr& call, SessionId id, const core::Executed& executed) {
+    if (std::holds_alternative<statemachine::LockHeld>(executed.outcome))
+        return call->respond(asked_response(executed));
+    if (!std::holds_alternative<statemachine::SessionEnding>(executed.outcome) &&
+        !std::holds_alternative<statemachine::SessionEnded>(executed.outcome))
+        return respond(call, refusal(*call, executed));
+    finish_ending(call, id, executed, answer_ended);
 }
 
 }  // namespace
 
 void end_session(const CallPtr& call) {
-    static_assert(fields_of<statemachine::EndSession> == 1);
+    static_assert(fields_of<statemachine::EndSession> == 2);
     const auto id = session_of(call);
     if (!id) return;
-    execute(call, statemachine::EndSession{*id},
-            [id = *id](const CallPtr& back, const core::Executed& executed) {
-                if (std::holds_alternative<statemachine::SessionEnding>(executed.outcome)) {
-                    return free_the_rest(back, id, executed.applied);
-                }
-                if (!std::holds_alternative<statemachine::SessionEnded>(executed.outcome)) {
-                    return respond(back, refusal(*back, executed));
-                }
-                answer_ended(back, executed.applied);
-            });
+    auto intervention = forced_intervention_of(*call);
+    if (!intervention) return respond(call, intervention.error());
+    statemachine::EndSession command{*id, *std::move(intervention)};
+    Finish finish = [id = *id](const CallPtr& back, const core::Executed& executed) {
+        answer_end(back, id, executed);
+    };
+    if (call->services.gateway.level() < statemachine::one_holder_level)
+        return level_8::end_session(call, std::move(command), std::move(finish));
+    execute(call, std::move(command), std::move(finish));
 }
 
 }  // namespace gavel::api

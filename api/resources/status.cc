@@ -1,11 +1,10 @@
 #include <chrono>
 
 #include "alarms/catalogue.h"
-#include "alarms/legacy/released_texts.h"
-#include "api/access/rate_limiter.h"
-#include "api/access_alarms.h"
+#include "api/access/limits.h"
 #include "api/durations.h"
 #include "api/json/json.h"
+#include "api/resources/health.h"
 #include "api/resources/resources.h"
 
 namespace gavel::api {
@@ -79,7 +78,7 @@ void write_alarms(JsonWriter& json, const core::Status& status) {
     json.key("active_alarms").open('[');
     for (const Alarm& alarm : status.alarms) write_alarm(json, alarm, status.member_id);
     json.close(']').key("alarms").open('[');
-    for (const Alarm& alarm : status.alarms) json.text(legacy::released_text(alarm));
+    for (const Alarm& alarm : status.alarms) json.text(alarm_message(alarm));
     json.close(']');
 }
 
@@ -171,24 +170,23 @@ void with_status(const CallPtr& call,
                    });
 }
 
-void get_status(const CallPtr& call) {
-    with_status(
-        call, [](const Call& back, const core::Status& status) { return described(back, status); });
-}
+void get_status(const CallPtr& call) { with_status(call, described); }
 
 // Alive is who answers through its core thread; a probe of one that does not times out.
 void get_livez(const CallPtr& call) {
-    const auto verbose = call->parameters.flag("verbose");
-    if (!verbose) return respond(call, verbose.error());
-    with_status(call, [verbose = *verbose](const Call&, const core::Status& status) {
+    RequestReader request(*call);
+    const bool verbose = request.flag("verbose");
+    if (request.problem()) return respond(call, *request.problem());
+    with_status(call, [verbose](const Call&, const core::Status& status) {
         return text_response(verbose ? checks(status) + "alive\n" : "ok\n");
     });
 }
 
 void get_readyz(const CallPtr& call) {
-    const auto verbose = call->parameters.flag("verbose");
-    if (!verbose) return respond(call, verbose.error());
-    with_status(call, [verbose = *verbose](const Call& back, const core::Status& status) {
+    RequestReader request(*call);
+    const bool verbose = request.flag("verbose");
+    if (request.problem()) return respond(call, *request.problem());
+    with_status(call, [verbose](const Call& back, const core::Status& status) {
         if (!status.ready) {
             const auto why = back.is_of_a_stranger || !may_read_members(back)
                                  ? "not ready"

@@ -1,13 +1,14 @@
 #include "api/resources/transaction_request.h"
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "api/json/json.h"
+#include "api/json/schema_book.h"
 #include "api/names.h"
-#include "api/numbers.h"
-#include "api/resources/resources.h"
+#include "api/request_input.h"
 #include "base/base64.h"
 #include "base/exhaustive.h"
 #include "statemachine/limits.h"
@@ -18,322 +19,290 @@ namespace {
 using statemachine::Compare;
 using statemachine::Operation;
 using Kind = JsonField::Kind;
-using Fault = std::optional<Problem>;
 
 constexpr std::size_t parts_max = statemachine::transaction_parts_max;
 
-std::string place(std::string_view list, std::size_t index) {
-    return std::string(list) + '[' + std::to_string(index) + ']';
+constexpr BodyRules in_table_order{.in_table_order = true};
+
+// Passes the fields of a nested object to `read`. An error begins with the path of the object.
+template <class Read>
+std::optional<Problem> read_object(const std::string& path, const JsonField& object, Read read) {
+    if (object.kind != Kind::object) return bad_field(path, "must be an object");
+    const auto fields = parse_json_object(object.raw);
+    if (!fields) return bad_field(path, fields.error().why);
+    FieldFault fault = read(*fields);
+    if (!fault) return std::nullopt;
+    if (const auto* unfit = std::get_if<Unfit>(&*fault)) return bad_field(path, unfit->why);
+    Problem problem = std::get<Problem>(*std::move(fault));
+    problem.detail.insert(0, path + '.');
+    return problem;
 }
-
-// The fields of one object of the body, and where it stands there.
-class Object {
-public:
-    static Result<Object, Problem> read(std::string path, const JsonField& field) {
-        if (field.kind != Kind::object) return bad_field(path, "must be an object");
-        auto fields = parse_json_object(field.raw);
-        if (!fields) return bad_field(path, fields.error().why);
-        return Object(std::move(path), *std::move(fields));
-    }
-
-    const JsonField* find(std::string_view name) const {
-        for (const auto& field : fields_) {
-            if (field.name == name) return &field;
-        }
-        return nullptr;
-    }
-    const std::vector<JsonField>& fields() const { return fields_; }
-    const std::string& path() const { return path_; }
-    Problem unfit(std::string_view name, std::string_view why) const {
-        return bad_field(path_ + '.' + std::string(name), why);
-    }
-
-    // Refuses what is not among these.
-    Fault only(std::initializer_list<std::string_view> known) const {
-        for (const auto& field : fields_) {
-            if (std::find(known.begin(), known.end(), field.name) != known.end()) continue;
-            std::string why = "unknown field; valid fields:";
-            for (const auto& name : known) why.append(why.ends_with(':') ? " " : ", ").append(name);
-            return unfit(field.name, why);
-        }
-        return std::nullopt;
-    }
-
-    Fault name(std::string_view field_name, NameCheck check, std::string& into) const {
-        const auto* field = find(field_name);
-        if (field == nullptr) return unfit(field_name, "is required");
-        if (field->kind != Kind::text) return unfit(field_name, "must be a string");
-        if (const auto fault = check(field->text)) return unfit(field_name, fault->why);
-        into = field->text;
-        return std::nullopt;
-    }
-    Fault number(const JsonField& field, std::uint64_t& into) const {
-        const auto number = field.kind == Kind::number ? parse_number(field.raw) : std::nullopt;
-        if (!number) return unfit(field.name, "must be a non-negative integer below 2^53");
-        into = *number;
-        return std::nullopt;
-    }
-    Fault flag(const JsonField& field, bool& into) const {
-        if (field.kind != Kind::boolean) return unfit(field.name, "must be true or false");
-        into = field.raw == "true";
-        return std::nullopt;
-    }
-
-private:
-    Object(std::string path, std::vector<JsonField> fields)
-        : path_(std::move(path)), fields_(std::move(fields)) {}
-
-    std::string path_;
-    std::vector<JsonField> fields_;
-};
 
 struct Value {
     Bytes bytes{};
     std::string content_type{};
+    bool has_stated_type{};
     bool is_json_text{};  // As it stands in the body.
+    bool is_encoded{};
+
+    // A list shows both text and a JSON string like this.
+    bool is_untyped_string() const { return !has_stated_type && !is_json_text && !is_encoded; }
 };
+
+Compare::Kind comparison_with(const Value& value) {
+    if (value.is_json_text) return Compare::Kind::json;
+    return value.is_untyped_string() ? Compare::Kind::string : Compare::Kind::value;
+}
+
+std::optional<Unfit> check_encoding(std::string_view encoding) {
+    if (encoding == "base64") return std::nullopt;
+    return Unfit{"must be \"base64\" or omitted"};
+}
 
 // The fields value, encoding and content_type: as in lists, where JSON stands as JSON, other UTF-8
 // as a text and the rest in base64.
-Result<Value, Problem> read_value(const Object& object) {
-    const auto* value = object.find("value");
-    if (value == nullptr) return object.unfit("value", "is required");
-    Value read;
-    if (const auto* type = object.find("content_type")) {
-        if (type->kind != Kind::text) return object.unfit("content_type", "must be a string");
-        if (const auto fault = check_content_type(type->text)) {
-            return object.unfit("content_type", fault->why);
-        }
-        read.content_type = type->text;
-    }
+FieldFault read_value(const JsonField& value, const JsonFields& siblings, bool has_schema,
+                      Value& read) {
+    std::string encoding;
+    const BodyField rows[] = {
+        {"content_type", as::Text{read.content_type, check_content_type}},
+        {"encoding", as::Form{encoding, check_encoding}},
+    };
+    if (auto problem = read_rows(siblings, rows)) return problem;
+    read.has_stated_type = !read.content_type.empty();
+    read.is_encoded = !encoding.empty();
     const bool says_json = is_json_type(read.content_type);
-    if (const auto* encoding = object.find("encoding")) {
-        if (encoding->kind != Kind::text || encoding->text != "base64") {
-            return object.unfit("encoding", "must be \"base64\" or omitted");
-        }
-        const auto bytes = value->kind == Kind::text ? decode_base64(value->text) : std::nullopt;
-        if (!bytes) return object.unfit("value", "must be valid base64");
-        if (says_json && !is_json(*bytes)) {
-            return Problem{
-                ProblemCode::value_not_json,
-                object.path() +
-                    ".value: content_type declares JSON, but the value is not valid JSON"};
+    if (read.is_encoded) {
+        const auto bytes = value.kind == Kind::text ? decode_base64(value.text) : std::nullopt;
+        if (!bytes) return Unfit{"must be valid base64"};
+        if (const auto invalid = says_json ? check_json(*bytes) : std::nullopt) {
+            return Problem{ProblemCode::value_not_json,
+                           "value: the content type is JSON, but the value " + invalid->why};
         }
         if (read.content_type.empty()) read.content_type = "application/octet-stream";
         read.bytes = Bytes(*bytes);
-    } else if (says_json || (read.content_type.empty() && value->kind != Kind::text)) {
+    } else if (says_json ||
+               (read.content_type.empty() && (has_schema || value.kind != Kind::text))) {
         if (read.content_type.empty()) read.content_type = "application/json";
         read.is_json_text = true;
-        read.bytes = Bytes(value->raw);
-    } else if (value->kind == Kind::text) {
+        read.bytes = Bytes(value.raw);
+    } else if (value.kind == Kind::text) {
         if (read.content_type.empty()) read.content_type = "text/plain; charset=utf-8";
-        read.bytes = Bytes(value->text);
+        read.bytes = Bytes(value.text);
     } else {
-        return object.unfit("value", "must be a string unless content_type declares JSON");
+        return Unfit{"must be a string unless content_type declares JSON"};
     }
-    if (read.bytes.size() > statemachine::value_bytes_max) {
-        return Problem{ProblemCode::body_too_large,
-                       object.path() + ".value: must not exceed 1 MiB"};
-    }
-    return read;
+    if (read.bytes.size() > statemachine::value_bytes_max)
+        return Problem{ProblemCode::body_too_large, "value: must not exceed 1 MiB"};
+    return std::nullopt;
 }
 
 class Parser {
 public:
-    Fault parse(std::string_view body) {
+    explicit Parser(core::Gateway::Schemas schemas) : schemas_(std::move(schemas)) {}
+
+    Result<TransactionRequest, Problem> parse(std::string_view body) {
         static_assert(fields_of<statemachine::Transact> == 6);
-        const auto fields = parse_json_object(body);
-        if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-        for (const auto& field : *fields) {
-            if (auto fault = read_list(field)) return fault;
-        }
+        Branch then{request_.command.then, request_.outline.then_keys};
+        Branch otherwise{request_.command.otherwise, request_.outline.else_keys};
+        const auto condition = [this](const JsonFields& fields, std::size_t at) {
+            return find_field(fields, "lock") != nullptr ? read_lock_condition(fields, at)
+                                                         : read_key_condition(fields, at);
+        };
+        const auto operation_of = [this](Branch& branch) {
+            return [this, &branch](const JsonFields& fields, std::size_t) {
+                return read_operation(fields, branch);
+            };
+        };
+        const BodyField table[] = {
+            list("if", condition),
+            list("then", operation_of(then)),
+            list("else", operation_of(otherwise)),
+        };
+        if (const auto read = read_body(body, table); !read) return read.error();
         if (parts() == 0) {
             return Problem{
                 ProblemCode::malformed_body,
                 "the transaction is empty; provide at least one entry in if, then or else"};
         }
-        return std::nullopt;
+        return std::move(request_);
     }
 
-    TransactionRequest take() { return std::move(request_); }
-
 private:
+    struct Branch {
+        std::vector<Operation>& operations;
+        std::vector<std::string>& keys;
+        std::set<std::string> written{};
+    };
+    using ReadEntry = std::function<FieldFault(const JsonFields& fields, std::size_t index)>;
+
     std::size_t parts() const {
         const auto& command = request_.command;
         return command.compares.size() + command.then.size() + command.otherwise.size();
     }
 
-    Fault read_list(const JsonField& field) {
-        const std::string_view name = field.name;
-        if (name != "if" && name != "then" && name != "else") {
-            return bad_field(name, "unknown field; valid fields: if, then, else");
-        }
-        if (field.kind != Kind::array) return bad_field(name, "must be an array");
-        const auto items = parse_json_array(field.raw, parts_max);
-        if (!items) return bad_field(name, items.error().why);
-        std::set<std::string> written;
-        for (std::size_t i = 0; i < items->size(); ++i) {
-            const auto object = Object::read(place(name, i), (*items)[i]);
-            if (!object) return object.error();
-            auto fault = name == "if" ? read_condition(*object, i)
-                                      : read_operation(*object, name == "then", written);
-            if (fault) return fault;
-            if (parts() > parts_max) {
-                return bad_field(object->path(),
-                                 "the transaction has more than 128 conditions and operations; "
-                                 "each field that a condition compares counts as one");
-            }
-        }
-        return std::nullopt;
+    BodyField list(std::string_view name, ReadEntry read_entry) const {
+        const auto read_element =
+            [this, name, read_entry = std::move(read_entry),
+             next = std::size_t{0}](const JsonField& element) mutable -> FieldFault {
+            const std::size_t index = next++;
+            const std::string path = std::string(name) + '[' + std::to_string(index) + ']';
+            const auto read = [&](const JsonFields& fields) { return read_entry(fields, index); };
+            if (auto problem = read_object(path, element, read)) return problem;
+            if (parts() <= parts_max) return std::nullopt;
+            return bad_field(path,
+                             "the transaction has more than 128 conditions and operations; "
+                             "each field that a condition compares counts as one");
+        };
+        return {name, as::Array{parts_max, read_element}};
+    }
+
+    as::Custom value_into(Value& target, const std::string& key, const JsonFields& fields) const {
+        return [this, &target, &key, &fields](const JsonField& value) {
+            return read_value(value, fields, SchemaBook::governing(schemas_, key) != nullptr,
+                              target);
+        };
     }
 
     void demand(Compare compare, std::size_t condition) {
         request_.command.compares.push_back(std::move(compare));
-        request_.conditions.push_back(condition);
+        request_.outline.conditions.push_back(condition);
     }
 
-    // Leaves it as it is where none is named.
-    static Fault read_session(const Object& object, statemachine::SessionId& into) {
-        const auto* session = object.find("session");
-        if (session == nullptr) return std::nullopt;
-        const auto id =
-            session->kind == Kind::text ? parse_session_id(session->text) : std::nullopt;
-        if (!id || *id == 0) {
-            return object.unfit("session", "must be a session ID such as \"s123\"");
-        }
-        into = *id;
-        return std::nullopt;
-    }
-
-    Fault read_condition(const Object& object, std::size_t at) {
+    FieldFault read_lock_condition(const JsonFields& fields, std::size_t at) {
         static_assert(fields_of<Compare> == 5);
-        if (object.find("lock") != nullptr) {
-            if (auto fault = object.only({"lock", "token", "session"})) return fault;
-            Compare compare{.kind = Compare::Kind::token};
-            if (auto fault = object.name("lock", check_lock_name, compare.name)) return fault;
-            const auto* token = object.find("token");
-            if (token == nullptr) return object.unfit("token", "is required");
-            if (auto fault = object.number(*token, compare.number)) return fault;
-            if (auto fault = read_session(object, compare.session)) return fault;
-            demand(std::move(compare), at);
-            return std::nullopt;
-        }
-        if (auto fault = object.only({"key", "exists", "revision", "version", "value", "encoding",
-                                      "content_type", "lock", "token"})) {
-            return fault;
-        }
-        if (object.find("token") != nullptr) return object.unfit("lock", "is required");
-        Compare compare;
-        if (auto fault = object.name("key", check_key_name, compare.name)) return fault;
-        const std::size_t before = request_.conditions.size();
-        for (const auto& field : object.fields()) {
-            if (auto fault = read_demand(object, field, compare, at)) return fault;
-        }
-        if (object.find("value") == nullptr &&
-            (object.find("encoding") != nullptr || object.find("content_type") != nullptr)) {
-            return object.unfit("value", "is required");
-        }
-        if (request_.conditions.size() > before) return std::nullopt;
-        return bad_field(object.path(),
-                         "must contain at least one of: exists, revision, version, value");
-    }
-
-    Fault read_demand(const Object& object, const JsonField& field, Compare compare,
-                      std::size_t at) {
-        if (field.name == "exists") {
-            bool exists = false;
-            if (auto fault = object.flag(field, exists)) return fault;
-            compare.kind = exists ? Compare::Kind::exists : Compare::Kind::absent;
-        } else if (field.name == "revision" || field.name == "version") {
-            if (auto fault = object.number(field, compare.number)) return fault;
-            compare.kind =
-                field.name == "revision" ? Compare::Kind::revision : Compare::Kind::version;
-        } else if (field.name == "value") {
-            auto value = read_value(object);
-            if (!value) return value.error();
-            compare.kind = value->is_json_text ? Compare::Kind::json : Compare::Kind::value;
-            compare.value = std::move(value->bytes);
-        } else {
-            return std::nullopt;
-        }
+        Compare compare{.kind = Compare::Kind::token};
+        const BodyField table[] = {
+            {"lock", as::Text{compare.name, check_lock_name}, Presence::required},
+            {"token", as::Number{compare.number}, Presence::required},
+            {"session", as::Session{compare.session}},
+        };
+        if (auto problem = read_fields(fields, table, in_table_order)) return problem;
         demand(std::move(compare), at);
         return std::nullopt;
     }
 
-    Fault read_operation(const Object& object, bool then, std::set<std::string>& written) {
-        const auto& fields = object.fields();
-        const std::string_view kind = fields.size() == 1 ? fields.front().name : std::string_view();
-        if (kind != "put" && kind != "delete" && kind != "get") {
-            return bad_field(object.path(), "must contain exactly one of: put, delete, get");
-        }
-        const auto given = Object::read(object.path() + '.' + std::string(kind), fields.front());
-        if (!given) return given.error();
+    FieldFault read_key_condition(const JsonFields& fields, std::size_t at) {
         std::string key;
-        if (auto fault = given->name("key", check_key_name, key)) return fault;
-        Operation operation;
-        auto fault = kind == "put"      ? read_put(*given, key, operation)
-                     : kind == "delete" ? read_delete(*given, key, operation)
-                                        : read_get(*given, key, operation);
-        if (fault) return fault;
-        // Of two writes of one key the first would be lost, which nobody means. To put something
-        // below what was deleted replaces it.
+        bool exists = false;
+        std::uint64_t revision = 0;
+        std::uint64_t version = 0;
+        Value value;
+        const BodyField table[] = {
+            {"key", as::Text{key, check_key_name}, Presence::required},
+            {"exists", as::Flag{exists}},
+            {"revision", as::Number{revision}},
+            {"version", as::Number{version}},
+            {"value", value_into(value, key, fields)},
+            {"encoding", as::Any{}},
+            {"content_type", as::Any{}},
+            {"lock", as::Any{}},
+            {"token", as::Any{}},
+        };
+        const auto has = [&](std::string_view name) { return find_field(fields, name) != nullptr; };
+        if (auto problem = reject_unknown_fields(fields, table)) return problem;
+        if (has("token")) return bad_field("lock", "is required");
+        // The key comes first, because its schema decides how the value is read.
+        if (auto problem = read_rows(fields, BodyTable(table).first(1))) return problem;
+        if (auto problem = read_fields(fields, table)) return problem;
+        if (!has("value") && (has("encoding") || has("content_type")))
+            return bad_field("value", "is required");
+        if (fields.size() == 1)
+            return Unfit{"must contain at least one of: exists, revision, version, value"};
+
+        using Is = Compare::Kind;
+        for (const JsonField& field : fields) {
+            if (field.name == "exists") demand({exists ? Is::exists : Is::absent, key}, at);
+            if (field.name == "revision") demand({Is::revision, key, revision}, at);
+            if (field.name == "version") demand({Is::version, key, version}, at);
+            if (field.name == "value") demand({comparison_with(value), key, 0, value.bytes}, at);
+        }
+        return std::nullopt;
+    }
+
+    FieldFault read_operation(const JsonFields& outer, Branch& branch) const {
+        const std::string kind = outer.size() == 1 ? outer.front().name : std::string();
+        if (kind != "put" && kind != "delete" && kind != "get")
+            return Unfit{"must contain exactly one of: put, delete, get"};
+        return read_object(kind, outer.front(), [&](const JsonFields& fields) -> FieldFault {
+            std::string key;
+            const NameCheck check = kind == "delete" ? check_key_or_tree : check_key_name;
+            const BodyField key_row[] = {{"key", as::Text{key, check}, Presence::required}};
+            if (auto problem = read_rows(fields, key_row)) return problem;
+            auto operation = kind == "put"      ? read_put(fields, key)
+                             : kind == "delete" ? read_delete(fields, key)
+                                                : read_get(fields, key);
+            if (!operation) return operation.error();
+            if (kind != "get" && !record_write(branch.written, key, *operation))
+                return bad_field("key", "is written more than once in this branch");
+            branch.operations.push_back(*std::move(operation));
+            branch.keys.push_back(std::move(key));
+            return std::nullopt;
+        });
+    }
+
+    // Of two writes of one key the first would be lost, which nobody means. To put something
+    // below what was deleted replaces it.
+    static bool record_write(std::set<std::string>& written, const std::string& key,
+                             const Operation& operation) {
         const auto* remove = std::get_if<statemachine::DeleteOperation>(&operation);
-        const bool recursive = remove != nullptr && remove->recursive;
-        const std::string below = key + '/';
+        if (remove == nullptr || !remove->recursive) return written.insert(key).second;
+        const std::string below = statemachine::tree_of(key);
         const auto first = written.lower_bound(below);
-        const bool loses = recursive && (written.contains(key) ||
-                                         (first != written.end() && first->starts_with(below)));
-        if (kind != "get" && (loses || !written.insert(recursive ? below : key).second)) {
-            return given->unfit("key", "is written more than once in this branch");
-        }
-        auto& command = request_.command;
-        (then ? command.then : command.otherwise).push_back(std::move(operation));
-        (then ? request_.then_keys : request_.else_keys).push_back(std::move(key));
-        return std::nullopt;
+        const bool loses =
+            written.contains(key) || (first != written.end() && first->starts_with(below));
+        return !loses && written.insert(below).second;
     }
 
-    static Fault read_put(const Object& object, const std::string& key, Operation& into) {
-        static_assert(fields_of<statemachine::PutOperation> == 5);
-        if (auto fault = object.only({"key", "value", "content_type", "encoding", "session"})) {
-            return fault;
+    Result<Operation, Problem> read_put(const JsonFields& fields, const std::string& key) const {
+        static_assert(fields_of<statemachine::PutOperation> == 6);
+        statemachine::PutOperation put{.key = key};
+        Value value;
+        const BodyField table[] = {
+            {"key", as::Any{}},
+            {"value", value_into(value, key, fields), Presence::required},
+            {"content_type", as::Any{}},
+            {"encoding", as::Any{}},
+            {"session", as::Session{put.session}},
+        };
+        if (auto problem = read_fields(fields, table, in_table_order)) return *std::move(problem);
+        put.value = std::move(value.bytes);
+        put.content_type = std::move(value.content_type);
+        // The string "1.10" must not become a number because its key has a JSON type.
+        if (!value.has_stated_type) {
+            put.form = value.is_untyped_string() ? statemachine::ValueForm::text
+                                                 : statemachine::ValueForm::json;
         }
-        auto value = read_value(object);
-        if (!value) return value.error();
-        statemachine::PutOperation put{.key = key,
-                                       .value = std::move(value->bytes),
-                                       .content_type = std::move(value->content_type)};
-        if (auto fault = read_session(object, put.session)) return fault;
-        into = std::move(put);
-        return std::nullopt;
+        return Operation(std::move(put));
     }
 
-    static Fault read_delete(const Object& object, const std::string& key, Operation& into) {
+    static Result<Operation, Problem> read_delete(const JsonFields& fields,
+                                                  const std::string& key) {
         static_assert(fields_of<statemachine::DeleteOperation> == 2);
-        if (auto fault = object.only({"key", "recursive"})) return fault;
         statemachine::DeleteOperation remove{.key = key};
-        if (const auto* recursive = object.find("recursive")) {
-            if (auto fault = object.flag(*recursive, remove.recursive)) return fault;
-        }
-        into = std::move(remove);
-        return std::nullopt;
+        const BodyField table[] = {{"key", as::Any{}}, {"recursive", as::Flag{remove.recursive}}};
+        if (auto problem = read_fields(fields, table, in_table_order)) return *std::move(problem);
+        if (statemachine::names_a_tree(key) && !remove.recursive)
+            return bad_field("key", "names a tree of keys, so recursive must be true");
+        return Operation(std::move(remove));
     }
 
-    static Fault read_get(const Object& object, const std::string& key, Operation& into) {
+    static Result<Operation, Problem> read_get(const JsonFields& fields, const std::string& key) {
         static_assert(fields_of<statemachine::GetOperation> == 1);
-        if (auto fault = object.only({"key"})) return fault;
-        into = statemachine::GetOperation{key};
-        return std::nullopt;
+        const BodyField table[] = {{"key", as::Any{}}};
+        if (auto problem = read_fields(fields, table)) return *std::move(problem);
+        return Operation(statemachine::GetOperation{key});
     }
 
+    core::Gateway::Schemas schemas_;
     TransactionRequest request_{};
 };
 
 }  // namespace
 
-Result<TransactionRequest, Problem> parse_transaction(std::string_view body) {
-    Parser parser;
-    if (auto fault = parser.parse(body)) return *std::move(fault);
-    return parser.take();
+Result<TransactionRequest, Problem> parse_transaction(std::string_view body,
+                                                      core::Gateway::Schemas schemas) {
+    return Parser(std::move(schemas)).parse(body);
 }
 
 }  // namespace gavel::api

@@ -7,9 +7,10 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/resources/transaction_request.h"
+#include "api/write/validation.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
-#include "statemachine/access/required_permissions.h"
+#include "statemachine/rules/rules.h"
 
 namespace gavel::api {
 namespace {
@@ -17,13 +18,6 @@ namespace {
 using statemachine::KeyValue;
 using statemachine::Ptr;
 using statemachine::Transacted;
-
-// What is left to be known of a transaction when its outcome comes.
-struct TransactionAsked {
-    std::vector<std::size_t> conditions{};
-    std::vector<std::string> then_keys{};
-    std::vector<std::string> else_keys{};
-};
 
 bool only_gets(const std::vector<statemachine::Operation>& branch) {
     return std::ranges::all_of(branch, [](const auto& one) {
@@ -44,7 +38,7 @@ void write_got(JsonWriter& json, const std::string& key, std::uint64_t revision,
     json.close('}');
 }
 
-Response transacted(const Call& call, const TransactionAsked& asked,
+Response transacted(const Call& call, const TransactionOutline& asked,
                     const core::Executed& executed) {
     static_assert(fields_of<Transacted> == 3);
     static_assert(fields_of<Transacted::Result> == 2);
@@ -89,7 +83,7 @@ Response transacted(const Call& call, const TransactionAsked& asked,
 // record for its idempotency key.
 void read_transaction(const CallPtr& call,
                       const std::shared_ptr<const statemachine::Transact>& command,
-                      const std::shared_ptr<const TransactionAsked>& asked) {
+                      const std::shared_ptr<const TransactionOutline>& asked) {
     query(
         call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [command](const statemachine::Machine& state) {
@@ -108,29 +102,34 @@ void read_transaction(const CallPtr& call,
 }  // namespace
 
 void transact(const CallPtr& call) {
-    auto request = parse_transaction(call->request.body);
-    if (!request) return respond(call, request.error());
-    auto guard = guard_of(*call);
-    if (!guard) return respond(call, guard.error());
-    request->command.guard = *std::move(guard);
-    auto note = note_of(*call);
-    if (!note) return respond(call, note.error());
-    request->command.author = std::move(note->author);
-    request->command.reason = std::move(note->reason);
-    auto asked = std::make_shared<const TransactionAsked>(
-        TransactionAsked{std::move(request->conditions), std::move(request->then_keys),
-                         std::move(request->else_keys)});
-    if (only_gets(request->command.then) && only_gets(request->command.otherwise)) {
-        if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
-        auto needs = statemachine::required_permissions(request->command);
-        const auto command =
-            std::make_shared<const statemachine::Transact>(std::move(request->command));
+    RequestReader reader(*call);
+    auto request =
+        reader.take(parse_transaction(call->request.body, call->services.gateway.schemas()));
+    request.command.guard = reader.take(guard_of(*call));
+    Note note = reader.take(note_of(*call));
+    if (reader.problem()) return respond(call, *reader.problem());
+    request.command.author = std::move(note.author);
+    request.command.reason = std::move(note.reason);
+    if (call->services.gateway.level() < statemachine::one_holder_level) {
+        using Kind = statemachine::Compare::Kind;
+        for (auto& compare : request.command.compares) {
+            if (compare.kind == Kind::string) compare.kind = Kind::value;
+        }
+    }
+    auto asked = std::make_shared<const TransactionOutline>(std::move(request.outline));
+    const bool only_reads = only_gets(request.command.then) && only_gets(request.command.otherwise);
+    statemachine::Command parsed = std::move(request.command);
+    if (const auto problem = set_value_forms(*call, parsed)) return respond(call, *problem);
+    if (only_reads) {
+        auto needs = statemachine::required_permissions(parsed);
+        const auto command = std::make_shared<const statemachine::Transact>(
+            std::get<statemachine::Transact>(std::move(parsed)));
         return require_rights(call, std::move(needs), [command, asked](const CallPtr& allowed) {
             read_transaction(allowed, command, asked);
         });
     }
     const auto late = std::chrono::steady_clock::now() + call->services.options.request_timeout;
-    execute(call, std::move(request->command),
+    execute(call, std::move(parsed),
             [asked, late](const CallPtr& back, const core::Executed& executed) {
                 const auto make = [asked, back, executed] {
                     Response response = transacted(*back, *asked, executed);

@@ -1,9 +1,10 @@
 // This handler finalises an upgrade to the newest format level that this member supports.
 #include <algorithm>
 #include <chrono>
+#include <functional>
 
 #include "api/resources/resources.h"
-#include "core/membership/upgrade_plan.h"
+#include "core/membership/format_upgrade.h"
 
 namespace gavel::api {
 namespace {
@@ -30,13 +31,12 @@ std::string marked_members(const core::Status& status) {
     return names;
 }
 
-// Only a level that a data directory has recorded survives a restart. The CLI of 0.2.0 matches on
-// the prefix "the rise has begun".
+// Only a level that a data directory has recorded survives a restart.
 std::string upgrade_progress(const core::Status& status) {
     return marked_members(status).empty()
-               ? "the rise has begun: no data directory has recorded the new format level yet, so "
-                 "retry the request"
-               : "the rise has begun: finalising the upgrade continues automatically";
+               ? "the upgrade has begun, but no data directory has recorded the new format level "
+                 "yet, so retry the request"
+               : "the upgrade has begun and continues automatically";
 }
 
 Problem upgrade_blocked_problem(const std::vector<core::Obstacle>& obstacles,
@@ -81,43 +81,29 @@ Response upgrade_response(const Upgrade& upgrade) {
     return json_response(200, json.close('}').take());
 }
 
-void poll_upgrade(const CallPtr& call, Upgrade upgrade);
-
-void schedule_upgrade_poll(const CallPtr& call, Upgrade upgrade) {
-    upgrade.waited += upgrade_poll_interval;
-    call->watching =
-        call->services.mailbox.after(upgrade_poll_interval, [upgrade, weak = std::weak_ptr(call)] {
-            if (const auto again = weak.lock()) poll_upgrade(again, upgrade);
-        });
-}
-
-void poll_upgrade(const CallPtr& call, Upgrade upgrade) {
-    look_at_status(call, [upgrade](const CallPtr& back, const core::Status& status) mutable {
-        const milliseconds waited = upgrade.waited;
-        if (upgrade.from == 0) upgrade.from = status.format_level;
-        if (status.format_level == statemachine::newest_level) {
-            return back->respond(upgrade_response(upgrade));
-        }
-        const auto timeout = back->services.options.request_timeout;
-        if (upgrade.has_begun) {
-            const bool is_late = waited >= reports_timeout + timeout || status.is_stopping;
-            return is_late ? respond(back, upgrade_unfinished_problem(status))
-                           : schedule_upgrade_poll(back, upgrade);
-        }
-        if (status.is_stopping) {
-            return respond(back,
-                           to_problem(core::Failure{core::Failure::Kind::shutting_down}, false));
-        }
-        const auto obstacles = core::obstacles_to_upgrade(status, waited);
-        if (waited < reports_timeout && std::ranges::any_of(obstacles, &core::Obstacle::may_pass)) {
-            return schedule_upgrade_poll(back, upgrade);
-        }
-        if (!obstacles.empty()) return respond(back, upgrade_blocked_problem(obstacles, status));
-        if (upgrade.dry_run) return back->respond(upgrade_response(upgrade));
-        back->services.gateway.begin_upgrade();
-        upgrade.has_begun = true;
-        schedule_upgrade_poll(back, upgrade);
-    });
+void poll_upgrade(Upgrade upgrade, const CallPtr& call, const core::Status& status) {
+    const milliseconds waited = upgrade.waited;
+    if (upgrade.from == 0) upgrade.from = status.format_level;
+    if (status.format_level == statemachine::newest_level)
+        return call->respond(upgrade_response(upgrade));
+    const auto poll_again = [&] {
+        upgrade.waited += upgrade_poll_interval;
+        look_at_status_after(call, upgrade_poll_interval, std::bind_front(poll_upgrade, upgrade));
+    };
+    if (upgrade.has_begun) {
+        const auto timeout = call->services.options.request_timeout;
+        const bool is_late = waited >= reports_timeout + timeout || status.is_stopping;
+        return is_late ? respond(call, upgrade_unfinished_problem(status)) : poll_again();
+    }
+    if (status.is_stopping) return respond_to_failure(call, {core::Failure::Kind::shutting_down});
+    const auto obstacles = core::obstacles_to_upgrade(status, waited);
+    if (waited < reports_timeout && std::ranges::any_of(obstacles, &core::Obstacle::may_pass))
+        return poll_again();
+    if (!obstacles.empty()) return respond(call, upgrade_blocked_problem(obstacles, status));
+    if (upgrade.dry_run) return call->respond(upgrade_response(upgrade));
+    call->services.gateway.begin_upgrade();
+    upgrade.has_begun = true;
+    poll_again();
 }
 
 // This member may be the one that is cut off, so the response gives no advice and the client may
@@ -136,14 +122,15 @@ void respond_with_unreachable_members(const CallPtr& call, core::Failure failure
 }  // namespace
 
 void upgrade(const CallPtr& call) {
-    const auto dry_run = call->parameters.flag("dry_run");
-    if (!dry_run) return respond(call, dry_run.error());
+    RequestReader request(*call);
+    const bool dry_run = request.flag("dry_run");
+    if (request.problem()) return respond(call, *request.problem());
     // After this read, the member knows every member that was added before the request.
     query(
         call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [](const statemachine::Machine&) { return true; },
-        [dry_run = *dry_run](const CallPtr& back, bool, std::uint64_t) {
-            poll_upgrade(back, {.dry_run = dry_run});
+        [dry_run](const CallPtr& back, bool, std::uint64_t) {
+            look_at_status(back, std::bind_front(poll_upgrade, Upgrade{.dry_run = dry_run}));
         },
         respond_with_unreachable_members);
 }

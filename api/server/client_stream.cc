@@ -50,7 +50,8 @@ bool ClientStream::is_untrusted() const {
 Problem ClientStream::rejection() const {
     if (is_unix_socket()) {
         return {ProblemCode::certificate_required,
-                "this Unix socket accepts only root and the user that runs gaveld; other users "
+                "this Unix socket accepts only root, the user that runs gaveld and --socket-group; "
+                "other users "
                 "must connect to the client port with a certificate"};
     }
     if (session() == nullptr)
@@ -77,6 +78,7 @@ const TransportCredentials& ClientStream::credentials() {
     if (certificate == nullptr || credentials_.certificate != nullptr) return credentials_;
     const tls::Names names = certificate->names();
     std::vector<std::string> listed;
+    listed.reserve(names.uris.size() + names.dns.size() + 1);
     for (const auto& uri : names.uris) listed.push_back("uri:" + uri);
     for (const auto& name : names.dns) listed.push_back("dns:" + lower(name));
     if (!names.common.empty()) listed.push_back("cn:" + names.common);

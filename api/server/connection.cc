@@ -72,7 +72,7 @@ bool StreamConnection::is_in_the_way(steady_clock::time_point now) const {
 
 void StreamConnection::shake_hands() {
     if (place_ != nullptr) set_deadline(services.options.header_time);
-    worker_->handshakes().acquire([me = self()](HandshakeLimiter::Permit place) {
+    worker_->handshakes().acquire([me = self()](PermitQueue::Permit place) {
         if (me->phase_ == Phase::closed) return;
         me->shaking_ = std::move(place);
         me->progressed_at_ = steady_clock::now();

@@ -8,11 +8,11 @@
 
 #include "api/access/audit.h"
 #include "api/call.h"
+#include "api/server/client_stream.h"
 #include "api/server/door.h"
 #include "api/server/output.h"
 #include "api/server/request_parser.h"
 #include "api/server/response_head.h"
-#include "api/server/transport.h"
 #include "api/server/worker.h"
 
 namespace gavel::api {
@@ -152,7 +152,7 @@ private:
     unsigned probes_due_{};     // Ever fewer of them are sent.
     Phase phase_{Phase::reading};
     std::shared_ptr<void> place_;  // Among the bounded number of connections.
-    HandshakeLimiter::Permit shaking_{};
+    PermitQueue::Permit shaking_{};
     std::unique_ptr<RequestParser> parser_{};
     std::string input_{};  // Its first `filled_` bytes are not parsed yet.
     std::size_t filled_{};

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "api/consul/request.h"
-#include "api/consul/responses.h"
+#include "api/cluster_contact.h"
+#include "api/consul/messages.h"
 #include "api/server/connection.h"
 
 namespace gavel::api {
@@ -17,7 +17,10 @@ void StreamConnection::respond(Response response) {
     auth.stream_slot.reset();
     note(response);
     let_go_of_body();
-    closing_ = closing_ || response.close || !request.keep_alive || worker_->draining();
+    // Behind a balanced address, only a new connection can reach a member that has a leader.
+    const bool lacks_leader = response.status >= 500 && services.gateway.leader() == 0;
+    closing_ =
+        closing_ || response.close || lacks_leader || !request.keep_alive || worker_->draining();
     std::string& head = output_.begin_head();
     append_head(head, response, common(response, response.streamed));
     head.erase(0, std::exchange(sent_ahead_, 0));
@@ -47,6 +50,8 @@ CommonFields StreamConnection::common(const Response& response, bool streamed) {
             .request_id = request_id,
             .applied = hides ? 0 : response.applied.value_or(revision),
             .leader = hides ? std::uint16_t{0} : services.gateway.leader(),
+            .cluster = worker_->fingerprint(),
+            .endpoints = hides ? nullptr : unknown_endpoints(*this),
             .http_1_0 = request.http_1_0,
             .keep_alive = !closing_,
             .streamed = streamed,

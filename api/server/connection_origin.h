@@ -3,6 +3,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 
 namespace gavel::api {
 
@@ -15,13 +16,15 @@ struct ConnectionOrigin {
     bool speaks_consul{};
 };
 
-// Decides which users are operators on the Unix socket: root and the user that runs the member.
+// Decides which users are operators on the Unix socket: root, the user that runs the member, and
+// the users of one group.
 class SocketUsers {
 public:
-    static SocketUsers for_this_process();
+    static SocketUsers for_this_process(std::optional<gid_t> group);
     // The kernel reports `unmapped` for any user that does not exist in the member's user
     // namespace.
-    SocketUsers(uid_t own, uid_t unmapped) : own_(own), unmapped_(unmapped) {}
+    SocketUsers(uid_t own, uid_t unmapped, std::optional<gid_t> group = {})
+        : own_(own), unmapped_(unmapped), group_(group) {}
 
     bool is_operator(uid_t user) const;
     ConnectionOrigin origin_of(int descriptor) const;
@@ -29,6 +32,7 @@ public:
 private:
     uid_t own_;
     uid_t unmapped_;
+    std::optional<gid_t> group_;
 };
 
 }  // namespace gavel::api

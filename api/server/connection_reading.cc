@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "api/access/authorisation.h"
-#include "api/consul/request.h"
+#include "api/consul/messages.h"
 #include "api/router.h"
 #include "api/server/connection.h"
 #include "base/free_memory.h"
@@ -232,8 +232,9 @@ DoorRules StreamConnection::door_rules() const {
     const auto* host = request.header("host");
     const bool names_socket = speaks_consul && stream_.is_unix_socket() && host != nullptr &&
                               (host->empty() || host->starts_with('/'));
-    const bool checks_host =
-        !names_socket && (stream_.is_local() || options.checks_host_on_every_listener);
+    // With TLS, the browser itself finds that the certificate lacks a rebound name.
+    const bool checks_host = !names_socket && (stream_.is_local() || stream_.session() == nullptr ||
+                                               options.checks_host_on_every_listener);
     return {checks_host, options.hosts, options.origins};
 }
 

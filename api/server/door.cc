@@ -1,11 +1,13 @@
 #include "api/server/door.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
+
+#include "api/text.h"
 
 namespace gavel::api {
 namespace {
-
-bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
 bool all_are(std::string_view text, auto fits) {
     return std::all_of(text.begin(), text.end(), fits);
@@ -18,31 +20,19 @@ std::string_view without_port(std::string_view host) {
 }
 
 bool is_ipv4(std::string_view host) {
-    int parts = 0;
-    while (true) {
-        std::size_t digits = 0;
-        unsigned number = 0;
-        while (digits < host.size() && is_digit(host[digits])) {
-            number = number * 10 + static_cast<unsigned>(host[digits] - '0');
-            if (++digits > 3 || number > 255) return false;
-        }
-        if (digits == 0) return false;
-        ++parts;
-        host.remove_prefix(digits);
-        if (host.empty()) return parts == 4;
-        if (host.front() != '.' || parts == 4) return false;
-        host.remove_prefix(1);
+    if (std::ranges::count(host, '.') != 3) return false;
+    for (int i = 0; i < 4; ++i) {
+        const std::string_view part = take_part(host, '.');
+        const bool is_byte = part.size() < 3 || (part.size() == 3 && part <= "255");
+        if (part.empty() || !is_byte || !all_are(part, is_digit)) return false;
     }
+    return true;
 }
 
 bool is_bracketed_ipv6(std::string_view host) {
     if (host.size() < 4 || !host.starts_with('[') || !host.ends_with(']')) return false;
     const auto inner = host.substr(1, host.size() - 2);
-    return std::all_of(inner.begin(), inner.end(),
-                       [](char c) {
-                           return is_digit(c) || c == ':' || c == '.' || (c >= 'a' && c <= 'f') ||
-                                  (c >= 'A' && c <= 'F');
-                       }) &&
+    return inner.find_first_not_of("0123456789abcdefABCDEF:.") == std::string_view::npos &&
            inner.find(':') != std::string_view::npos;
 }
 
@@ -72,6 +62,10 @@ bool is_host_allowed(std::string_view host, std::span<const std::string> names) 
     const bool port_fits = port.empty() || (port.front() == ':' && port.size() <= 6 &&
                                             all_are(port.substr(1), is_digit));
     if (!port_fits) return false;
+    // Some clients send the zone of a link-local address.
+    const std::size_t zone = name.ends_with(']') ? name.find('%') : std::string_view::npos;
+    if (zone != std::string_view::npos)
+        return is_bracketed_ipv6(std::string(name.substr(0, zone)) + ']');
     return is_ipv4(name) || is_in_any_case(name, "localhost") || is_bracketed_ipv6(name) ||
            std::any_of(names.begin(), names.end(),
                        [&](const std::string& each) { return is_in_any_case(name, lower(each)); });
@@ -88,7 +82,8 @@ std::optional<Problem> refuse(const Request& request, const DoorRules& rules) {
     if (rules.checks_host && host != nullptr && !is_host_allowed(*host, rules.hosts)) {
         return Problem{ProblemCode::host_not_allowed,
                        "this listener does not accept the Host '" + host_as_text(*host) +
-                           "'; it accepts only IP addresses, localhost and the names in --hosts. A "
+                           "'; use an IP address, localhost or the member's own name, or add the "
+                           "name to --hosts. A "
                            "proxy should forward its client's Host header"};
     }
     const auto* origin = request.header("origin");
@@ -153,7 +148,8 @@ std::string_view given_request_id(const Request& request) {
     const auto* id = request.header("x-request-id");
     if (id == nullptr || id->empty() || id->size() > 128) return {};
     const bool sane = std::all_of(id->begin(), id->end(), [&](char c) {
-        return is_digit(c) || is_letter(c) || others.find(c) != std::string_view::npos;
+        return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+               others.find(c) != std::string_view::npos;
     });
     return sane ? std::string_view(*id) : std::string_view();
 }

@@ -19,18 +19,23 @@ namespace http = boost::beast::http;
 using boost::system::error_code;
 
 // Those that some part of Gavel looks at; the rest is parsed and forgotten.
-constexpr std::array<std::string_view, 19> kept_fields{"host",
+constexpr std::array<std::string_view, 24> kept_fields{"host",
                                                        "content-type",
                                                        "content-encoding",
                                                        "content-range",
                                                        "if-match",
                                                        "if-none-match",
                                                        "if-unmodified-since",
+                                                       "if-cluster",
+                                                       "if-locks-held",
+                                                       "keep-type",
+                                                       "known-endpoints",
                                                        "expect",
                                                        "x-request-id",
                                                        "traceparent",
                                                        "last-event-id",
                                                        "origin",
+                                                       "user-agent",
                                                        "prefer",
                                                        "idempotency-key",
                                                        "authorization",
@@ -50,25 +55,6 @@ bool is_kept(std::string_view field) {
     return std::ranges::any_of(kept_fields,
                                [field](auto kept) { return is_in_any_case(field, kept); }) ||
            is_in_any_case(field.substr(0, kept_prefix.size()), kept_prefix);
-}
-
-Method to_method(http::verb verb) {
-    switch (verb) {
-        case http::verb::get:
-            return Method::get;
-        case http::verb::head:
-            return Method::head;
-        case http::verb::put:
-            return Method::put;
-        case http::verb::post:
-            return Method::post;
-        case http::verb::delete_:
-            return Method::remove;
-        case http::verb::options:
-            return Method::options;
-        default:
-            return Method::other;
-    }
 }
 
 // Where a request line, be it complete or not, has its version; past its end when it has none yet.
@@ -135,7 +121,7 @@ std::optional<std::string> take_authority(std::string& target) {
     return authority;
 }
 
-Problem too_long(ProblemCode code, const char* what, std::size_t most) {
+Problem too_long(ProblemKind code, const char* what, std::size_t most) {
     return {code, std::string(what) + " is longer than " + std::to_string(most) + " bytes"};
 }
 
@@ -235,7 +221,7 @@ private:
     void on_request_impl(http::verb verb, beast::string_view method, beast::string_view target,
                          int version, error_code& error) override {
         line_complete_ = true;
-        request.method = to_method(verb);
+        request.method = api::parse_method({method.data(), method.size()});
         if (request.method == Method::other) request.other_method = std::string(method);
         request.target.assign(target.data(), target.size());
         request.http_1_0 = version == 10;
@@ -261,6 +247,8 @@ private:
             if (!plain) error = http::error::bad_transfer_encoding;
             return;
         }
+        // Nearly every request has this field, but only a backup over HTTP/1.0 depends on it.
+        if (field == http::field::user_agent && !request.http_1_0) return;
         if (!is_kept({name.data(), name.size()})) return;
         std::string known = lower({name.data(), name.size()});
         if (among(ignored_fields_, known)) return;

@@ -1,6 +1,7 @@
 #include "api/server/response_head.h"
 
 #include "api/access/redaction.h"
+#include "api/statuses.h"
 #include "base/str_append.h"
 
 namespace gavel::api {
@@ -24,17 +25,19 @@ void keep_from_shared_caches(std::string& head, std::size_t fields) {
 }  // namespace
 
 void append_head(std::string& out, const Response& response, const CommonFields& common) {
-    str_append(out, "HTTP/1.1 ", DecimalText(response.status), " ", reason_phrase(response.status),
+    str_append(out, "HTTP/1.1 ", response.status, " ", reason_phrase(response.status),
                "\r\nDate: ", common.date, "\r\n", response.fields);
     if (common.depends_on_caller) keep_from_shared_caches(out, out.size() - response.fields.size());
     if (common.is_partial) out += partial_field;
     if (!common.streamed && has_content(response.status)) {
-        str_append(out, "Content-Length: ", DecimalText(response.content().size()), "\r\n");
+        str_append(out, "Content-Length: ", response.content().size(), "\r\n");
     }
-    const DecimalText leader(common.leader);
-    str_append(out, "Gavel-Revision: ", DecimalText(common.applied),
-               "\r\nGavel-Leader: ", common.leader == 0 ? "none" : std::string_view(leader),
+    str_append(out, "Gavel-Revision: ", common.applied,
+               "\r\nGavel-Leader: ", common.leader == 0 ? "none" : std::to_string(common.leader),
                "\r\nX-Request-Id: ", common.request_id, "\r\n");
+    if (!common.cluster.empty()) str_append(out, "Gavel-Cluster: ", common.cluster, "\r\n");
+    if (const auto& list = common.endpoints)
+        str_append(out, "Gavel-Endpoints: ", list->tag, " ", list->urls, "\r\n");
     if (common.depends_on_origin) out += "Vary: Origin\r\n";
     if (!common.origin.empty()) {
         out.append("Access-Control-Allow-Origin: ").append(common.origin);

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "api/http.h"
+#include "core/membership/endpoint_list.h"
 
 namespace gavel::api {
 
@@ -14,6 +15,8 @@ struct CommonFields {
     std::string_view request_id{};
     std::uint64_t applied{};
     std::uint16_t leader{};  // 0: none.
+    std::string_view cluster{};                      // The fingerprint; empty while it is unknown.
+    statemachine::Ptr<core::Endpoints> endpoints{};  // Null unless the client lacks them.
     bool http_1_0{};
     bool keep_alive{};
     bool streamed{};            // Ends with the connection: no Content-Length.

@@ -13,8 +13,7 @@
 
 #include "api/server/worker.h"
 #include "base/thread_name.h"
-#include "net/listen.h"
-#include "net/local_socket.h"
+#include "net/sockets.h"
 
 namespace gavel::api {
 namespace {
@@ -70,7 +69,7 @@ public:
         }
         for (auto& socket : sockets_) {
             accept(socket.first->acceptor(), pauses_.emplace_back(first().context()),
-                   [users = SocketUsers::for_this_process(),
+                   [users = SocketUsers::for_this_process(shared_->options.access.socket_group),
                     speaks_consul = socket.second](int descriptor) {
                        ConnectionOrigin origin = users.origin_of(descriptor);
                        origin.speaks_consul = speaks_consul;
@@ -164,20 +163,12 @@ Server::Server(core::Gateway& gateway, ServerOptions options)
     : impl_(std::make_unique<Impl>(gateway, std::move(options))) {}
 Server::~Server() = default;
 
-Result<std::uint16_t, ConfigError> Server::listen(const std::vector<Address>& addresses) {
-    return impl_->listen(addresses, false);
+Result<std::uint16_t, ConfigError> Server::listen(const std::vector<Address>& addresses, Api api) {
+    return impl_->listen(addresses, api == Api::consul);
 }
 
-Result<std::uint16_t, ConfigError> Server::listen_as_consul(const std::vector<Address>& addresses) {
-    return impl_->listen(addresses, true);
-}
-
-Result<void, ConfigError> Server::listen_at(const std::string& path) {
-    return impl_->listen_at(path, false);
-}
-
-Result<void, ConfigError> Server::listen_as_consul_at(const std::string& path) {
-    return impl_->listen_at(path, true);
+Result<void, ConfigError> Server::listen_at(const std::string& path, Api api) {
+    return impl_->listen_at(path, api == Api::consul);
 }
 
 void Server::start() { impl_->start(); }

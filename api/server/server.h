@@ -23,14 +23,14 @@ public:
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
+    enum class Api : std::uint8_t { gavel, consul };  // See docs/consul.md.
+
     // Listens on these numeric addresses, before start(); port 0 picks a free one. Gives the port.
-    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& addresses);
-    // The same for Consul's API (docs/consul.md).
-    Result<std::uint16_t, ConfigError> listen_as_consul(const std::vector<Address>& addresses);
-    // Listens on a Unix socket, too, before start(). Its file goes when the server stops.
-    Result<void, ConfigError> listen_at(const std::string& path);
-    // The same for the Consul API. Only the user and the group of the process may connect.
-    Result<void, ConfigError> listen_as_consul_at(const std::string& path);
+    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& addresses,
+                                              Api api = Api::gavel);
+    // Listens on a Unix socket, too, before start(). Its file goes when the server stops. With the
+    // Consul API, only the user and the group of the process may connect.
+    Result<void, ConfigError> listen_at(const std::string& path, Api api = Api::gavel);
     // Starts to accept and to answer.
     void start();
     // Closes idle connections, gives watchers their position, answers waiting requests, and waits

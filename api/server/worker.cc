@@ -88,33 +88,18 @@ Services Worker::services(const ConnectionOrigin& origin) {
             large_reads_};
 }
 
-bool Worker::put_in(Mail mail) {
-    if (finished_) return false;
-    mail_.push_back(std::move(mail));
-    return mail_.size() == 1;
-}
-
 void Worker::wake() {
     asio::post(context_, [this] { take_mail(); });
 }
 
-void Worker::post(Task task) {
-    bool first = false;
-    {
-        const std::lock_guard lock(mutex_);
-        first = put_in({std::move(task), {}});
-    }
-    if (first) wake();
-}
-
-void Worker::post_fenced(Task task) {
-    bool first = false;
-    {
-        const std::lock_guard lock(mutex_);
-        first = put_in({std::move(task), {}});
-        open_changes_ = none;
-    }
-    if (first) wake();
+void Worker::post_task(Task task, bool is_fenced) {
+    std::unique_lock lock(mutex_);
+    if (finished_) return;
+    mail_.push_back({std::move(task), {}});
+    if (is_fenced) open_changes_ = none;
+    const bool is_first = mail_.size() == 1;
+    lock.unlock();
+    if (is_first) wake();
 }
 
 // One by one, each few reads would cost all members a round of messages.
@@ -137,17 +122,16 @@ void Worker::submit_with_others(core::Gateway::Submit&& submit) {
 
 void Worker::post_changes(const core::Gateway::Changes& changes) {
     if (!hub_.attended()) return;
-    bool first = false;
-    {
-        const std::lock_guard lock(mutex_);
-        if (finished_) return;
-        if (open_changes_ == none) {
-            open_changes_ = mail_.size();
-            first = put_in({});
-        }
-        gather(mail_[open_changes_], changes);
+    std::unique_lock lock(mutex_);
+    if (finished_) return;
+    const bool is_first = mail_.empty();
+    if (open_changes_ == none) {
+        open_changes_ = mail_.size();
+        mail_.emplace_back();
     }
-    if (first) wake();
+    gather(mail_[open_changes_], changes);
+    lock.unlock();
+    if (is_first) wake();
 }
 
 // Once something is left out, the rest must be as well: those who watch see no gap, they are cut
@@ -179,7 +163,8 @@ void Worker::take_mail() {
         if (!mail.changes.empty()) {
             tell_watchers([&] { hub_.on_changes(mail.changes, shared_->gateway.history_id()); });
         }
-        if (mail.access_changed) tell_watchers([this] { hub_.on_access_changed(); });
+        if (mail.access_changed)
+            tell_watchers([this] { hub_.on_access_changed(shared_->gateway.access()); });
         if (mail.cut) tell_watchers([this] { hub_.end_all(); });
         for (const auto& change : mail.changes) handed_out += statemachine::footprint(*change);
         mail = {};  // What it holds is let go of in the order of the mail.
@@ -225,12 +210,16 @@ void Worker::start_sweep() {
     });
 }
 
-void Worker::sweep() {
-    const auto now = steady_clock::now();
+std::vector<std::shared_ptr<Connection>> Worker::all_connections() const {
     std::vector<std::shared_ptr<Connection>> all;
     all.reserve(connections_.size());
     for (const auto& [key, connection] : connections_) all.push_back(connection);
-    for (const auto& connection : all) connection->sweep(now);
+    return all;
+}
+
+void Worker::sweep() {
+    const auto now = steady_clock::now();
+    for (const auto& connection : all_connections()) connection->sweep(now);
     tell_watchers([&] { hub_.tick(now); });
 }
 
@@ -263,17 +252,13 @@ void Worker::drain() {
     post([this] {
         draining_ = true;
         hub_.stop();
-        std::vector<std::shared_ptr<Connection>> all;
-        for (const auto& [key, connection] : connections_) all.push_back(connection);
-        for (const auto& connection : all) connection->drain();
+        for (const auto& connection : all_connections()) connection->drain();
     });
 }
 
 void Worker::close_all() {
     post([this] {
-        std::vector<std::shared_ptr<Connection>> all;
-        for (const auto& [key, connection] : connections_) all.push_back(connection);
-        for (const auto& connection : all) connection->close();
+        for (const auto& connection : all_connections()) connection->close();
     });
 }
 
@@ -297,8 +282,12 @@ std::string_view Worker::date() {
     return date_;
 }
 
-void Worker::append_request_id(std::string& onto) {
-    str_append(onto, id_prefix_, DecimalText(++id_count_));
+std::string_view Worker::fingerprint() {
+    if (fingerprint_.empty() && shared_->gateway.fingerprint() != 0)
+        fingerprint_ = hex(shared_->gateway.fingerprint(), 8);
+    return fingerprint_;
 }
+
+void Worker::append_request_id(std::string& onto) { str_append(onto, id_prefix_, ++id_count_); }
 
 }  // namespace gavel::api

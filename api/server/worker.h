@@ -14,16 +14,15 @@
 #include <unordered_set>
 #include <vector>
 
-#include "api/access/auth_refresh.h"
-#include "api/access/rate_limiter.h"
+#include "api/access/authorisation.h"
+#include "api/access/limits.h"
 #include "api/call.h"
 #include "api/consul/agent.h"
-#include "api/consul/large_read_limiter.h"
+#include "api/consul/blocking.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/server/connection_origin.h"
-#include "api/server/handshake_limiter.h"
-#include "api/server/sliced_task_queue.h"
+#include "api/server/pacing.h"
 #include "api/server/timers.h"
 #include "api/watch/watch_hub.h"
 
@@ -76,8 +75,8 @@ public:
 
     // Runs the loop until finish(); to be called once, on the worker's own thread.
     void run();
-    void post(Task task) override;
-    void post_fenced(Task task) override;
+    void post(Task task) override { post_task(std::move(task), false); }
+    void post_fenced(Task task) override { post_task(std::move(task), true); }
     Timer after(std::chrono::milliseconds delay, Task task) override;
     void in_turn(std::size_t bytes, Task task) override {
         sliced_tasks_.add(bytes, std::move(task));
@@ -102,11 +101,12 @@ public:
 
     // For connections, on the worker's thread.
     void remove(Connection* connection);
-    HandshakeLimiter& handshakes() { return handshakes_; }
+    PermitQueue& handshakes() { return handshakes_; }
     bool draining() const { return draining_; }
     // Where many watchers are told in one go, all but the first write in their turn.
     bool may_write_at_once() { return !tells_watchers_ || ++watchers_told_ <= 64; }
     std::string_view date();
+    std::string_view fingerprint();             // In hexadecimal; empty until it is known.
     void append_request_id(std::string& onto);  // A new one.
 
 private:
@@ -120,12 +120,12 @@ private:
 
     void post_changes(const core::Gateway::Changes& changes);
     void gather(Mail& mail, const core::Gateway::Changes& changes);
-    // Under the mutex; whether the loop has to be woken.
-    bool put_in(Mail mail);
+    void post_task(Task task, bool is_fenced);
     void wake();
     void take_mail();
     void tell_watchers(const Task& tell);
     void start_sweep();
+    std::vector<std::shared_ptr<Connection>> all_connections() const;
     void sweep();
     void arm_timer();
 
@@ -133,7 +133,8 @@ private:
     boost::asio::io_context context_;
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     SlicedTaskQueue sliced_tasks_{context_};
-    HandshakeLimiter handshakes_{shared_->options.handshakes_max};
+    // A TLS handshake takes 90 to 240 kB before its client is authenticated.
+    PermitQueue handshakes_{shared_->options.handshakes_max};
     std::vector<core::Gateway::Read> reads_{};  // They are about to be handed over when not empty.
     std::vector<core::Gateway::Submit> submits_{};  // Likewise.
     bool tells_watchers_{};
@@ -154,6 +155,7 @@ private:
     bool finishing_{};
 
     std::string date_{};
+    std::string fingerprint_{};
     std::int64_t date_second_{};
     std::string id_prefix_{};
     std::uint64_t id_count_{};

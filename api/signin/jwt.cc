@@ -7,8 +7,7 @@
 #include <vector>
 
 #include "api/access/documents.h"
-#include "api/signin/claim_rules.h"
-#include "api/signin/json_fields.h"
+#include "api/signin/issuer.h"
 #include "api/signin/key_set.h"
 #include "base/base64.h"
 #include "statemachine/limits.h"
@@ -94,7 +93,8 @@ Result<statemachine::SignIn, JwtFault> check_jwt_claims(const Jwt& jwt, const Js
         return JwtFault::invalid_subject;
     for (const statemachine::ClaimRule& rule : issuer.rules) {
         auto identity = apply_claim_rule(rule, claims);
-        if (!identity) continue;
+        // Earlier versions have stored such rules.
+        if (!identity || admits_strangers(issuer.issuer, rule)) continue;
         if (check_access_name(*identity)) return JwtFault::invalid_identity;
         return statemachine::SignIn{.identity = *std::move(identity),
                                     .origin = {.issuer = issuer.name,
@@ -123,6 +123,9 @@ std::string describe(JwtFault fault) {
         case JwtFault::unverified:
             return "the JWT's signature cannot be verified: its issuer (iss) is not registered, or "
                    "none of the registered keys has signed it";
+        case JwtFault::wrong_issuer:
+            return "a registered key has signed the JWT, but its issuer (iss) differs from the "
+                   "registered one";
         case JwtFault::wrong_audience:
             return "the JWT has the wrong audience (aud)";
         case JwtFault::invalid_times:
@@ -179,6 +182,14 @@ Result<statemachine::SignIn, JwtFault> verify_jwt(const Jwt& jwt,
         auto checked = check_jwt_claims(jwt, *claims, *issuer, now);
         if (checked) return checked;
         furthest = std::max(furthest, checked.error());
+    }
+    if (furthest != JwtFault::unverified || jwt.key_id.empty()) return furthest;
+    // The search spares each unknown JWT the parsing of all key sets.
+    JsonWriter key_id;
+    const std::string stored_id = key_id.text("kid", jwt.key_id).take();
+    for (const auto& [name, issuer] : access_state.issuers) {
+        if (issuer->keys.contains(stored_id) && verifier.is_signed_by(*issuer))
+            return JwtFault::wrong_issuer;
     }
     return furthest;
 }

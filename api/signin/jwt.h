@@ -26,6 +26,7 @@ enum class JwtFault : std::uint8_t {
     unsupported_algorithm,
     critical_header,
     unverified,
+    wrong_issuer,
     wrong_audience,
     invalid_times,
     expired,

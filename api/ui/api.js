@@ -40,13 +40,13 @@ export const orNull = (...statuses) => (/** @type {unknown} */ error) => {
 };
 
 /**
- * A browser may block storage. The value then lasts until the page is closed.
- * @param {() => Storage} storage @param {string} key
+ * The value lasts until the tab is closed. If the browser blocks storage, it lasts until the page is reloaded.
+ * @param {string} key
  */
-function storedValue(storage, key) {
+function storedValue(key) {
     let value = '';
     try {
-        value = storage().getItem(key) ?? '';
+        value = sessionStorage.getItem(key) ?? '';
     } catch { /* The value stays in memory. */ }
     return {
         get: () => value,
@@ -54,13 +54,16 @@ function storedValue(storage, key) {
         set(newValue) {
             value = newValue;
             try {
-                storage().setItem(key, newValue);
+                if (newValue) sessionStorage.setItem(key, newValue);
+                else sessionStorage.removeItem(key);
             } catch { /* The value stays in memory. */ }
         },
     };
 }
-export const token = storedValue(() => sessionStorage, 'gavel-token');
-export const author = storedValue(() => localStorage, 'gavel-author');
+export const token = storedValue('gavel-token');
+export const author = storedValue('gavel-author');
+// This is the identity of the token, or empty without one. What a user has typed is shown only to that identity.
+export const signedIn = storedValue('gavel-identity');
 
 /** @param {string} resource @param {string} name */
 export function pathOf(resource, name) {
@@ -78,7 +81,7 @@ const throwNoResponse = () => { throw new Problem({}); };
  * @param {string} path @param {Parameters} parameters @param {RequestInit & {headers?: Record<string, string>}} init
  */
 export async function request(path, parameters, init) {
-    const headers = {...init.headers, ...token.get() && {Authorization: `Bearer ${token.get()}`}};
+    const headers = {...token.get() && {Authorization: `Bearer ${token.get()}`}, ...init.headers};
     const query = queryOf(parameters);
     const response = await fetch(`v1/${path}${query && '?'}${query}`,
         {...init, headers, cache: 'no-store', redirect: 'error'}).catch(throwNoResponse);
@@ -109,6 +112,15 @@ export async function get(path, parameters) {
 export async function getBytes(path, parameters) {
     const response = await staleRead(path, parameters);
     return {headers: response.headers, bytes: new Uint8Array(await response.arrayBuffer().catch(throwNoResponse))};
+}
+
+/** Returns the identity of a token without storing it, or null if it is not valid. @param {string} candidate @returns {Promise<string | null>} */
+export async function identityOf(candidate) {
+    const init = {headers: {Authorization: `Bearer ${candidate}`}, signal: AbortSignal.timeout(readMs)};
+    const response = await request('access', {consistency: 'stale'}, init).catch(orNull(401));
+    const access = await response?.json().catch(throwNoResponse);
+    // Until the anonymous identity is restricted, a member treats an invalid token as no token.
+    return access && access.identity !== 'anonymous' ? access.identity : null;
 }
 
 /** @type {Set<string>} */

@@ -4,6 +4,7 @@ import {asProblem, token, writeMs} from './api.js';
 import {h} from './dom.js';
 import {noLeader} from './pulse.js';
 import {sequencer} from './sequencer.js';
+import {clearOutcome} from './signals.js';
 
 /** @import {Problem} from './api.js' */
 /** @import {Key} from './sequencer.js' */
@@ -30,6 +31,7 @@ export class Attempt {
      * @template T @param {(headers: Record<string, string>) => Promise<T>} write
      */
     async run(write) {
+        clearOutcome();
         this.isBusy = true;
         if (!this.isOutcomeUnknown) this.firstToken = token.get();
         this.problem = null;
@@ -78,10 +80,13 @@ export class Attempt {
         /** @type {Record<string, string>} */
         const messages = {'no-leader': noLeader, 'precondition-failed': 'Another client made a conflicting change.'};
         const message = messages[problem.code] ?? problem.description;
-        return [h('p', null, `The change was not applied. ${message}`), problem.violations.length > 0 && h('ul', null,
-            problem.violations.map((each) => h('li', null, h('code', null, each.pointer || 'The value'), ` ${each.reason}`)))];
+        return [h('p', null, `The change was not applied. ${message}`), violationList(problem.violations)];
     }
 }
+
+/** @param {Problem['violations']} violations */
+export const violationList = (violations) => violations.length > 0 && h('ul', null,
+    violations.map((each) => h('li', null, h('code', null, each.pointer || 'The value'), ` ${each.reason}`)));
 
 /** The second click of a double click may hit a button that has just appeared. @param {MouseEvent} event */
 export function ignoreDoubleClick(event) {

@@ -1,5 +1,6 @@
 // This dialog confirms every dangerous action. It shows the effects, a reason field, the equivalent command and a named button.
 
+import {signedIn} from './api.js';
 import {Attempt, ignoreDoubleClick} from './attempt.js';
 import {byId, h, patchChildren} from './dom.js';
 import {equivalentCommand, radio, reasonInputs} from './parts.js';
@@ -11,8 +12,9 @@ import {focusHeading, redraw, reportOutcome} from './signals.js';
 /**
  * The dialog's content does not change while it is open. `outdated` returns why the view's latest data
  * contradicts it, or an empty string. `execute` returns the success message. `choice` labels one of several alternatives.
+ * The success message is removed once `isOutcomeCurrent` returns false.
  * @typedef {{title: string, choice?: string, effects: Child[], needsReason?: boolean, button: string,
- *     commandFor: (reason: string) => string[], outdated: (data: any) => string,
+ *     commandFor: (reason: string) => string[], outdated: (data: any) => string, isOutcomeCurrent?: (data: any) => boolean,
  *     execute: (reason: string, headers: Record<string, string>) => Promise<Child>}} Action
  */
 
@@ -21,6 +23,12 @@ const dialog = /** @type {HTMLDialogElement} */ (byId('dialog'));
 /** @type {{alternatives: Action[], action: Action, reason: string, attempt: Attempt} | null} */
 let form = null;
 
+// The typed reason is kept if the dialog is outdated, or is closed by something other than the user.
+let draft = {owner: '', reason: ''};
+
+/** @param {Action} action */
+const ownerOf = (action) => `${signedIn.get()} ${action.title}`;
+
 async function submit() {
     if (!form || form.attempt.isBusy) return;
     const submitted = form;
@@ -28,7 +36,7 @@ async function submit() {
     redraw();
     const message = await running;
     if (message && form === submitted) dialog.close();
-    if (message) reportOutcome(message);
+    if (message) reportOutcome(message, submitted.action.isOutcomeCurrent);
     else if (form !== submitted) reportOutcome([submitted.action.title, ' ', submitted.attempt.mayBeWritten ? 'No response was received, so the change may have been applied.' : 'The change was not applied.']);
     else redraw();
 }
@@ -51,6 +59,7 @@ export function drawDialog(data) {
     const {action, attempt, reason} = form;
     // A user whose action has an unknown outcome must be able to retry, even if the state has changed.
     const blocker = attempt.isBusy ? '' : writeBlocker() || (attempt.isOutcomeUnknown ? '' : data ? action.outdated(data) : 'The current state could not be loaded.');
+    if (dialog.open) draft = {owner: ownerOf(action), reason: blocker ? reason : ''};
     const onsubmit = (/** @type {Event} */ event) => {
         event.preventDefault();
         submit();
@@ -71,14 +80,17 @@ export function drawDialog(data) {
 export function confirmAction(...actions) {
     // Each render consumes its nodes, so the effects are wrapped in nodes that can be cloned.
     const alternatives = actions.map((action) => ({...action, effects: action.effects.map((each) => each && h('div', null, each))}));
-    form = {alternatives, action: alternatives[0], reason: '', attempt: new Attempt()};
+    form = {alternatives, action: alternatives[0], reason: draft.owner === ownerOf(actions[0]) ? draft.reason : '', attempt: new Attempt()};
     dialog.replaceChildren();
     redraw();
     dialog.showModal();
     /** @type {HTMLElement} */ (dialog.querySelector('[name=reason]')).focus({preventScroll: true});
 }
 
-export const closeDialog = () => dialog.close();
+export function closeDialog() {
+    if (form && dialog.open && !form.attempt.isBusy) draft = {owner: ownerOf(form.action), reason: form.reason};
+    dialog.close();
+}
 
 dialog.addEventListener('close', () => {
     if (dialog.open) return;

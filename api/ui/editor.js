@@ -1,39 +1,53 @@
 // The editor shows the text, then the diff, and only then the save button, so users review what they write.
 
-import {Attempt, ignoreDoubleClick} from './attempt.js';
+import {signedIn} from './api.js';
+import {Attempt, ignoreDoubleClick, violationList} from './attempt.js';
 import {mergedNotice, mergeForm, writesList} from './conflict.js';
 import {diffView} from './difference.js';
+import {confirmDiscard} from './discard.js';
 import {byId, h} from './dom.js';
 import {fromEditorText, toEditorText} from './lines.js';
 import {abbreviate, equivalentCommand, name, radio, reasonInputs} from './parts.js';
 import {hrefTo} from './places.js';
 import {writeBlocker} from './pulse.js';
-import {focusHeading, redraw, reportOutcome} from './signals.js';
+import {clearOutcome, focusHeading, redraw, reportOutcome} from './signals.js';
 import {isEditableText, putValue} from './value.js';
 import {syntaxErrorIn, valueInput} from './value_input.js';
 import {gavelCommand} from './words.js';
 
+/** @import {Problem} from './api.js' */
 /** @import {Write} from './conflict.js' */
 /** @import {Version} from './shapes.js' */
 /** @import {TextValue, Value} from './value.js' */
 /**
  * `base` is the version that the draft replaces, or null for a new key. `reviewed` is the text to save once its diff is shown,
  * and null during editing. `choices` holds the decisions on a conflict, and `merged` describes the writes that were merged in.
- * @typedef {{key: string, type: string, base: TextValue | null, typed: string, reviewed: string | null, reason: string, attempt: Attempt,
+ * `original` provides the line endings and the byte-order mark. `violations` are the schema errors of the last save.
+ * @typedef {{owner: string, original: string, violations: Problem['violations'],
+ *     key: string, type: string, base: TextValue | null, typed: string, reviewed: string | null, reason: string, attempt: Attempt,
  *     choices: Map<string, boolean>, merged: {origin: string, writes: Write[]} | null}} Draft
  */
 
-const newKeyTypes = [['JSON', 'application/json'], ['Text', 'text/plain']];
+const newKeyTypes = [['JSON', 'application/json'], ['Text', 'text/plain; charset=utf-8']];
 const inlineValueMax = 200;
 
-/** Drafts are stored by key, so they survive navigation. @type {Map<string, Draft>} */
-const drafts = new Map();
+/** Drafts survive navigation, and the expiry of a token. @type {Set<Draft>} */
+const drafts = new Set();
+
+/** A draft that was begun before a sign-in stays available after it. @param {string} key */
+const draftOf = (key) => [...drafts].find((each) => each.key === key && (!each.owner || each.owner === signedIn.get()));
 
 /** @param {Draft} draft */
 const baseText = (draft) => draft.base?.text ?? '';
 
+/** @param {Draft} draft */
+const isUnsaved = (draft) => draft.typed !== toEditorText(baseText(draft));
+
+export const countUnsavedDrafts = () => [...drafts].filter(isUnsaved).length;
+export const discardAllDrafts = () => drafts.clear();
+
 addEventListener('beforeunload', (event) => {
-    if ([...drafts.values()].some((draft) => draft.typed !== toEditorText(baseText(draft)))) event.preventDefault();
+    if (countUnsavedDrafts() > 0) event.preventDefault();
 });
 
 /** @param {string} id */
@@ -44,14 +58,16 @@ function drawAndFocus(id) {
 
 /** An unsaved draft of the key is resumed. @param {string} key @param {TextValue | null} base */
 export function beginDraft(key, base) {
-    drafts.set(key, drafts.get(key) ?? {key, type: base?.type ?? newKeyTypes[0][1], base, typed: toEditorText(base?.text ?? ''),
+    const original = base?.text ?? '';
+    drafts.add(draftOf(key) ?? {owner: signedIn.get(), key, type: base?.type ?? newKeyTypes[0][1], base, original, typed: toEditorText(original), violations: [],
         reviewed: null, reason: '', attempt: new Attempt(), choices: new Map(), merged: null});
+    clearOutcome();
     drawAndFocus('text');
 }
 
 /** @param {Draft} draft */
 function review(draft) {
-    Object.assign(draft, {reviewed: fromEditorText(baseText(draft), draft.typed), attempt: new Attempt()});
+    Object.assign(draft, {reviewed: fromEditorText(draft.original, draft.typed), attempt: new Attempt()});
     drawAndFocus('what-changes');
 }
 
@@ -61,11 +77,16 @@ function edit(draft) {
     drawAndFocus('text');
 }
 
-/** @param {Draft} draft */
-function discard(draft) {
-    drafts.delete(draft.key);
-    redraw();
-    focusHeading();
+/** @param {Draft} draft @param {MouseEvent} click */
+function discard(draft, click) {
+    const remove = () => {
+        drafts.delete(draft);
+        redraw();
+        focusHeading();
+    };
+    if (click.detail > 1) return;  // The first click was on the button that was here before.
+    if (isUnsaved(draft)) confirmDiscard(`Discard your changes to ${abbreviate(draft.key)}?`, 'Discard changes', remove);
+    else remove();
 }
 
 /** @param {Draft} draft @param {string} text */
@@ -76,11 +97,13 @@ async function put(draft, text) {
     redraw();
     const version = await running;
     if (version === null) {
-        const isVisible = [...document.forms].some((form) => form.dataset.key === `looking ${key}`);
-        if (isVisible) return void redraw();
+        draft.violations = attempt.problem?.violations ?? [];
+        redraw();
+        const form = [...document.forms].find((each) => each.dataset.key === `looking ${key}`);
+        if (form) return void form.querySelector('[role=alert]')?.scrollIntoView({block: 'nearest'});
         return void reportOutcome([name(abbreviate(key)), attempt.mayBeWritten ? ': no response was received, so it may have been saved. ' : ' was not saved. ', h('a', {href: hrefTo('config', key)}, 'Return to your draft')]);
     }
-    drafts.delete(key);
+    drafts.delete(draft);
     reportOutcome([name(abbreviate(key)), base ? [` was saved as version ${version}. `, h('a', {href: hrefTo('config', key, {at: base.revision})}, `View version ${base.version}`)] : ' was created.']);
 }
 
@@ -96,11 +119,15 @@ function writesSince({base}, current, versions) {
 function conflictNotice(draft, current, versions) {
     const writes = writesSince(draft, current, versions);
     const notice = (/** @type {import('./shapes.js').Child} */ rest) => h('div', {class: 'notice conflict'}, h('div', {role: 'alert'}, writesList(writes)), rest);
-    if (!current) return notice(h('p', null, 'The key no longer exists. Your draft is kept here, but cannot be saved.'));
+    if (!current) {
+        const onclick = () => review(Object.assign(draft, {base: null, merged: null}));
+        return notice([h('p', null, 'The key no longer exists. Your draft is kept.'),
+            h('p', {class: 'acts'}, h('button', {type: 'button', class: 'main', disabled: Boolean(syntaxErrorIn(draft)), onclick}, 'Review as a new key'))]);
+    }
     if (!isEditableText(current) || current.session) return notice(h('p', null, 'Your draft is kept, but that version cannot be edited in the web UI.'));
     const onMerge = (/** @type {string} */ typed) => {
         const merged = {origin: draft.merged?.origin ?? baseText(draft), writes: [...draft.merged?.writes ?? [], ...writes]};
-        review(Object.assign(draft, {base: current, type: current.type, typed, merged, choices: new Map()}));
+        review(Object.assign(draft, {base: current, original: current.text, type: current.type, typed, merged, choices: new Map()}));
     };
     return notice([current.type !== draft.type && h('p', null, 'The content type is now ', name(current.type), '.'),
         mergeForm({base: baseText(draft), yours: syntaxErrorIn(draft) ? null : draft.typed, theirs: current.text, version: current.version}, draft.choices, onMerge)]);
@@ -117,8 +144,9 @@ function editForm(draft) {
     const {key, base} = draft;
     return h('div', {'data-key': `writing ${key}`}, !base && typeChoice(draft),
         valueInput(draft, base ? `New value (version ${base.version + 1})` : 'Value of the new key', baseText(draft).split('\n').length),
-        h('p', {class: 'acts'}, h('button', {onclick: () => discard(draft)}, 'Discard'),
-            h('button', {class: 'main', disabled: Boolean(syntaxErrorIn(draft)), onclick: () => review(draft)}, 'Review changes')));
+        h('p', {class: 'acts'}, h('button', {onclick: (click) => discard(draft, click)}, 'Discard'),
+            h('button', {class: 'main', disabled: Boolean(syntaxErrorIn(draft)), onclick: () => review(draft)}, 'Review changes')),
+        draft.violations.length > 0 && h('div', {class: 'error'}, h('p', null, 'The schema rejected the last save:'), violationList(draft.violations)));
 }
 
 /** @param {Draft} draft @param {string} text */
@@ -128,6 +156,14 @@ function putCommand({key, type, base, reason}, text) {
     return gavelCommand('put', isInline ? [key, text] : key, {file: isInline ? '' : 'FILE', 'content-type': type, 'if-revision': base?.revision ?? '', 'if-absent': !base, reason});
 }
 
+/** Returns why the text does not fit its content type, or an empty string. @param {Draft} draft */
+function typeMismatch(draft) {
+    if (syntaxErrorIn(draft)) return 'The merged value is not valid JSON. Continue editing to fix it.';
+    const charset = /;\s*charset="?([^";\s]+)/i.exec(draft.type)?.[1];
+    const isMislabelled = charset && !/^utf-?8$/i.test(charset) && /\P{ASCII}/u.test(draft.typed);
+    return isMislabelled ? `The key has the charset ${charset}, but the web UI writes UTF-8. Use only ASCII, or the command line.` : '';
+}
+
 /** @param {Draft} draft @param {string} text @param {boolean} isOutdated */
 function reviewForm(draft, text, isOutdated) {
     const {key, base, attempt} = draft;
@@ -135,7 +171,7 @@ function reviewForm(draft, text, isOutdated) {
         event.preventDefault();
         put(draft, text);
     };
-    const blocker = attempt.isBusy ? '' : writeBlocker() || (syntaxErrorIn(draft) ? 'The merged value is not valid JSON. Continue editing to fix it.' : '');
+    const blocker = attempt.isBusy ? '' : writeBlocker() || typeMismatch(draft);
     return h('form', {'data-key': `looking ${key}`, onsubmit},
         h('h2', {id: 'what-changes', tabindex: -1}, base ? `Changes from version ${base.version}` : 'Value of the new key'), diffView(base?.text ?? null, text),
         reasonInputs(draft, false, attempt.isLocked),
@@ -150,8 +186,9 @@ function reviewForm(draft, text, isOutdated) {
 
 /** Returns null if the key has no draft. @param {string} key @param {Value | null} current @param {Version[]} versions These are sorted newest first. */
 export function editor(key, current, versions) {
-    const draft = drafts.get(key);
+    const draft = draftOf(key);
     if (!draft) return null;
+    draft.owner = signedIn.get();
     // The newer version may be the user's own write, whose response has not arrived.
     const isOutdated = current?.revision !== draft.base?.revision && !draft.attempt.isLocked;
     const conflict = isOutdated && conflictNotice(draft, current, versions);

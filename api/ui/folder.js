@@ -7,7 +7,7 @@ import {hrefTo} from './places.js';
 import {sortableList} from './sorting.js';
 import {formatCount, formatSize, formatTime, pluralise} from './words.js';
 
-/** @import {Item, KeyList, Place, View} from './shapes.js' */
+/** @import {Child, Item, KeyList, Place, View} from './shapes.js' */
 /** @import {Column} from './sorting.js' */
 /** @typedef {{name: string, key?: Item, keys?: number}} Entry */
 
@@ -24,12 +24,18 @@ const prefixAt = ({name, query}) => name + (query.get('prefix') ?? '');
 /** @param {string} name */
 export const keyTitle = (name) => [breadcrumb('config', 'Configuration'), nameTitle(name, (folder) => hrefTo('config', folder))];
 
+/** @param {Place} place @param {Child} [button] @param {Child} [words] */
+const prefixField = ({name, query}, button, words) =>
+    filter(query.get('prefix') ?? '', (typed) => hrefTo('config', name, {prefix: typed || undefined}), button, words);
+
 /** @type {View<KeyList>} */
 export const folderView = {
     title: (place) => place.name || 'Configuration',
     watches: (place) => ({prefix: prefixAt(place)}),
     load: (place) => get('config', {prefix: prefixAt(place), delimiter: '/', keys_only: true, limit: 200, cursor: place.query.get('cursor') ?? undefined}),
-    draw({name: folder, query}, {items, folders = [], next_cursor, isPartial}) {
+    filter: prefixField,
+    draw(place, {items, folders = [], next_cursor, isPartial}) {
+        const {name: folder, query} = place;
         const prefix = query.get('prefix') || undefined;
         /** @type {Entry[]} */
         const children = [...items.map((key) => ({name: key.key, key})), ...folders.map((each) => ({name: each.prefix, keys: each.keys}))];
@@ -39,7 +45,7 @@ export const folderView = {
         const noKeys = isPartial ? 'No keys that you may read' : 'No keys';
         return [
             h('div', {class: 'heading'}, h('div', null, folder ? keyTitle(folder) : [null, title('Configuration')]), h('a', {class: 'button', href: hrefTo('new', folder)}, 'New key…')),
-            filter(prefix ?? '', (typed) => hrefTo('config', folder, {prefix: typed || undefined}), button,
+            prefixField(place, button,
                 isPage ? `Showing ${formatCount(children.length)}. Type more to narrow the list.` : pluralise(children.length, 'name')),
             isPartial && partialNotice(`may read only some keys${folder && ' in this folder'}`),
             rows.length === 0 ? h('p', null, folder || prefix ? [`${noKeys} have this prefix.`, searchLink(prefix)] : `${noKeys}.`)

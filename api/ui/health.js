@@ -52,7 +52,7 @@ function quorumLostRow(health) {
     return row('problem',
         `${own} cannot reach ${formatList(missing.map((each) => each.name))}. A quorum needs ${health.quorum} of ${health.voters} voters, and ${health.alive} ${health.alive === 1 ? 'is' : 'are'} available.`,
         [`Start the members that are down. If one of these links works, ${own} is cut off by a network partition instead: `, missing.map((each, i) => [i > 0 && ', ', memberUiLink(each, each.name)]),
-            '. In that case the others may still have a quorum. Without a quorum, no data is lost and no session expires. Only if a majority of the data directories is permanently lost, use ', h('code', null, 'gaveld recover'), '.']);
+            '. In that case the others may still have a quorum. Without a quorum, no data is lost, but lock holders cannot renew their sessions and stop their work within their TTL. Only if a majority of the data directories is permanently lost, use ', h('code', null, 'gaveld recover'), '.']);
 }
 
 /** @param {Finding} finding @param {Health} health */

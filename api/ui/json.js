@@ -1,10 +1,10 @@
 // These pure functions read JSON as text, which preserves numbers, member order and layout.
 
 /**
- * `text` is the value as written. Only an object has `members`. A member's `gap` is the text before its name,
- * from the opening brace or the previous value on, and `head` is the text from its name to its value.
+ * `text` is the value as written. Only an object has `members`, and only an array `items`. A `gap` is the text before a name or an item,
+ * from the opening bracket or the previous value on, and `head` is the text from its name to its value.
  * @typedef {{name: string, gap: string, head: string, value: JsonValue}} JsonMember
- * @typedef {{text: string, members?: JsonMember[], closing?: string}} JsonValue
+ * @typedef {{text: string, members?: JsonMember[], items?: {gap: string, value: JsonValue}[], closing?: string}} JsonValue
  */
 
 // Members reject values that are nested more deeply.
@@ -70,9 +70,17 @@ class Parser {
 
     /** @param {number} depth */
     restOfArray(depth) {
-        if (this.takeMark(']')) return;
-        do this.value(depth); while (this.takeMark(','));
-        if (!this.takeMark(']')) this.fail('expected a comma or ]');
+        const items = [];
+        let end = this.at;
+        if (!this.takeMark(']')) {
+            do {
+                const value = this.value(depth);
+                items.push({gap: this.text.slice(end, this.at - value.text.length), value});
+                end = this.at;
+            } while (this.takeMark(','));
+            if (!this.takeMark(']')) this.fail('expected a comma or ]');
+        }
+        return {items, closing: this.text.slice(end, this.at)};
     }
 
     /** @param {number} depth */
@@ -101,12 +109,12 @@ class Parser {
         this.take(space);
         const start = this.at;
         if (depth === depthMax && /[[{]/.test(this.text.charAt(start))) this.fail(`more than ${depthMax} levels of nesting`);
-        let object = {};
-        if (this.takeMark('{')) object = this.restOfObject(depth + 1);
-        else if (this.takeMark('[')) this.restOfArray(depth + 1);
+        let parts = {};
+        if (this.takeMark('{')) parts = this.restOfObject(depth + 1);
+        else if (this.takeMark('[')) parts = this.restOfArray(depth + 1);
         else if (this.takeMark('"')) this.restOfString();
         else if (!this.take(literal)) this.number();
-        return {...object, text: this.text.slice(start, this.at)};
+        return {...parts, text: this.text.slice(start, this.at)};
     }
 }
 

@@ -16,8 +16,8 @@ import {formatSize, formatTime, gavelCommand} from './words.js';
 /** @import {Child, Page, Version, View} from './shapes.js' */
 /** @import {Value} from './value.js' */
 /**
- * `selected` is the version that the URL names, or a message that says why it is unavailable.
- * @typedef {{key: string, current: Value | null, selected: Value | string | null, schema: string | undefined, mayWrite: boolean,
+ * `selected` is the version that the URL names, or a message that says why it is unavailable. `previous` is the version before it.
+ * @typedef {{key: string, current: Value | null, selected: Value | string | null, previous: Value | string | null, schema: string | undefined, mayWrite: boolean,
  *     keyHistory: Page & {changes: Version[]} | null, deletion: Version | undefined}} KeyData
  */
 
@@ -50,7 +50,7 @@ function confirmRollback(selected, {current, deletion}) {
 
 /** @param {Value} selected @param {KeyData} data */
 function oldVersion(selected, data) {
-    const {key, current, keyHistory, mayWrite} = data;
+    const {key, current, previous, keyHistory, mayWrite} = data;
     const predatesDeletion = current && current.createRevision > selected.revision;
     const isSame = current?.type === selected.type && current.bytes.length === selected.bytes.length && current.bytes.every((byte, i) => byte === selected.bytes[i]);
     const time = keyHistory?.changes.find((each) => each.revision === selected.revision)?.time;
@@ -62,6 +62,7 @@ function oldVersion(selected, data) {
             : selected.session || current?.session ? h('span', {class: 'quiet'}, 'Ephemeral keys cannot be rolled back in the web UI.')
                 : isSame ? h('span', {class: 'quiet'}, 'This value is identical to the current one.') : actionButton(`Roll back to version ${selected.version}…`, () => confirmRollback(selected, data))),
         current && h('section', null, subtitle(`Changes since version ${selected.version}`), valueDiff(selected, current)),
+        typeof previous === 'object' && previous && h('section', {class: 'introduced'}, subtitle(`Changes in version ${selected.version}`), valueDiff(previous, selected)),
     ];
 }
 
@@ -146,7 +147,8 @@ export const keyView = {
         /** @type {Version[] | undefined} */
         const newest = (!current && query.has('cursor') ? await readHistory(undefined) : keyHistory)?.changes;
         const deletion = newest?.find((each) => each.kind === 'delete');
-        return {key, current, selected, keyHistory, deletion, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
+        const previous = typeof selected === 'object' && selected && selected.version > 1 ? await readVersion(key, String(selected.revision - 1)) : null;
+        return {key, current, selected, previous, keyHistory, deletion, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
     },
     draw({query}, data) {
         const {key, current, schema} = data;

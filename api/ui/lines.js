@@ -30,7 +30,7 @@ function diffMiddle(a, b) {
     return lines;
 }
 
-/** Returns the lengths of the common prefix and the common suffix. @param {string[]} a @param {string[]} b */
+/** Returns the lengths of the common prefix and the common suffix. @param {string | string[]} a @param {string | string[]} b */
 export function commonAffixes(a, b) {
     const shorter = Math.min(a.length, b.length);
     let [start, end] = [0, 0];

@@ -5,10 +5,10 @@ import {h} from './dom.js';
 import {actionButton, authorAndReason, boldClientName, breadcrumb, clientName, definitionList, holdersOf, link, missingPermission, nameTitle, subtitle, table} from './parts.js';
 import {hrefTo} from './places.js';
 import {isAllowed} from './pulse.js';
-import {confirmForceRelease, grantOf} from './release.js';
+import {confirmEndOfDelay, confirmForceRelease, grantOf} from './release.js';
 import {metadataOf, sessionStatus} from './session.js';
 import {stableList} from './steady.js';
-import {formatAge, formatCount, formatTime, pluralise} from './words.js';
+import {formatAge, formatCount, formatDuration, formatTime, parseDuration, pluralise} from './words.js';
 
 /** @import {Holder, Lock, Release, Session, View} from './shapes.js' */
 /** @typedef {{lock: Lock, sessions: Map<string, Session | null>, mayBreak: boolean, seesSessions: boolean}} LockData */
@@ -47,8 +47,29 @@ function holders(data) {
     const {rows, button} = stableList('holders', lock.holders, grantOf, {limit: holdersMax});
     if (rows.length <= 1 && lock.holder_count <= 1) return lock.holders.length > 0 && h('section', null, holderPanel(data, lock.holders[0]));
     return h('section', null, subtitle('Holders', button), rows.map(({item, isLive}) => holderPanel(data, isLive ? item : undefined, item)),
-        lock.holder_count > holdersMax && h('p', {class: 'below'}, `Showing the first ${holdersMax} of ${formatCount(lock.holder_count)}.`));
+        furtherHolders(data, new Set(rows.map(({key}) => key))),
+        lock.holder_count > lock.holders.length && h('p', {class: 'below'}, `Showing the first ${formatCount(lock.holders.length)} of ${formatCount(lock.holder_count)}.`));
 }
+
+/** Lists the holders that have no panel. @param {LockData} data @param {Set<string>} inPanels */
+function furtherHolders(data, inPanels) {
+    const {lock} = data;
+    const {rows, button} = stableList('further holders', lock.holders.slice(holdersMax).filter((each) => !inPanels.has(grantOf(each))), grantOf);
+    const holding = new Map(lock.holders.map((each) => [grantOf(each), each]));
+    return (rows.length > 0 || button) && [subtitle('More holders', button), table([['Client'], ['Session', 'wide'], ['Action']], rows.map(({key, item}) => {
+        const holder = holding.get(key);
+        return h('tr', {'data-key': key, class: !holder && 'gone'},
+            h('td', null, h('span', {class: 'name'}, clientName(item)), holder?.asked_to_let_go && [' was asked to release the lock (', authorAndReason(holder.asked_to_let_go), ')']),
+            h('td', {class: 'wide'}, sessionLink(item.session, data)),
+            h('td', null, holder && data.mayBreak && actionButton('Force release…', () => confirmForceRelease(lock, holder, null))));
+    }))];
+}
+
+/** @param {LockData} data */
+const delayNotice = ({lock, lock: {last_release: last}, mayBreak}) => lock.delay && last && !lock.held && h('section', null,
+    h('p', null, 'No client can acquire the lock during the delay, which gives the former holder time to stop.'),
+    h('p', {class: 'acts'}, mayBreak ? actionButton('End the delay…', () => confirmEndOfDelay(lock, last.token))
+        : h('span', {class: 'quiet'}, 'Cannot end the delay: ', missingPermission('break', 'this lock'))));
 
 /** @param {LockData} data */
 function queue(data) {
@@ -77,7 +98,9 @@ function lockSummary(lock) {
     const waiting = !first ? 'No waiters.' : `${pluralise(lock.queue_length, 'waiter')}${lock.queue_length === 1 ? ',' : ', the first'} for ${formatAge(first.since)}.`;
     if (lock.held) return ['Held by ', h('b', {class: 'name line who'}, holdersOf(lock)), ` for ${formatAge(lock.holders[0].since)}. ${waiting}`];
     if (lock.delay) return `Lock delay until ${formatTime(lock.delay.until)}, because a holder expired. ${waiting}`;
-    return first ? `Not held: the first waiter also needs other locks. ${waiting}` : 'The lock is free.';
+    if (lock.paused_for) return `Not held: no lock is granted for another ${formatDuration(parseDuration(lock.paused_for))}, because the cluster was restored. ${waiting}`;
+    if (first) return `Not held: the first waiter also needs other locks. ${waiting}`;
+    return lock.last_release ? 'The lock is free.' : 'No lock with this name is held, requested or recently released. Check the name.';
 }
 
 /** @param {Lock} lock @param {string} token */
@@ -104,7 +127,7 @@ export const lockView = {
             breadcrumb('locks', 'Locks'), nameTitle(name, (prefix) => hrefTo('locks', '', {prefix})),
             token && h('p', {class: 'notice'}, tokenNotice(data.lock, token)),
             h('p', {class: 'lead two-lines'}, lockSummary(data.lock)),
-            h('div', {class: 'beside'}, h('div', null, holders(data), queue(data)),
+            h('div', {class: 'beside'}, h('div', null, holders(data), delayNotice(data), queue(data)),
                 h('aside', null, data.lock.last_release && lastRelease(data.lock.last_release))),
         ];
     },

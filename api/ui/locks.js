@@ -7,7 +7,7 @@ import {hrefTo} from './places.js';
 import {byAge, sortableList} from './sorting.js';
 import {formatAge, formatCount, pluralise} from './words.js';
 
-/** @import {ListedLock, LockList, Place, View} from './shapes.js' */
+/** @import {Child, ListedLock, LockList, Place, View} from './shapes.js' */
 /** @import {Column} from './sorting.js' */
 
 /** @type {Column<ListedLock>[]} */
@@ -17,11 +17,16 @@ export const lockColumns = [['Lock', '', (each) => each.name], ['Held by', 'wide
 /** @param {Place} place */
 const filterOf = ({query}) => ({prefix: query.get('prefix') || undefined, waited: query.get('waited') ?? undefined});
 
+/** @param {Place} place @param {Child} [button] @param {Child} [words] */
+const prefixField = (place, button, words) =>
+    filter(filterOf(place).prefix ?? '', (typed) => hrefTo('locks', '', {...filterOf(place), prefix: typed || undefined}), button, words);
+
 /** @type {View<LockList>} */
 export const locksView = {
     title: () => 'Locks',
     watches: (place) => ({locks: filterOf(place).prefix ?? ''}),
     load: (place) => get('locks', {...filterOf(place), cursor: place.query.get('cursor') ?? undefined, limit: 200}),
+    filter: prefixField,
     draw(place, {locks, next_cursor, isPartial}) {
         const listFilter = filterOf(place);
         const isFirst = !place.query.has('cursor');
@@ -32,7 +37,7 @@ export const locksView = {
             : listFilter.waited ? `${noLocks} have waiters.` : `${noLocks} are held, requested or recently released.`;
         return [
             title(listFilter.waited ? 'Contended locks' : 'Locks'),
-            filter(listFilter.prefix ?? '', (typed) => hrefTo('locks', '', {...listFilter, prefix: typed || undefined}), button,
+            prefixField(place, button,
                 !isPage ? pluralise(locks.length, 'lock') : `Showing ${formatCount(locks.length)}. Type more to narrow the list.`),
             isPartial && partialNotice('may read only some locks'),
             rows.length === 0 ? h('p', null, isFirst ? none : 'No more locks.')

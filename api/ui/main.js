@@ -41,7 +41,7 @@ function viewAt({kind, name}) {
 /**
  * A Visit lasts while the URL stays the same. `loadError` is the failure of its last load, and `outcome` the result of its last action.
  * @typedef {{place: Place, view: View<any>, data: unknown, loadError: Problem | null, outcome: HTMLElement | null,
- *     isDue: boolean, isLoading: boolean, wantsReset: boolean, wantsFocus: boolean}} Visit
+ *     isOutcomeCurrent?: (data: unknown) => boolean, isDue: boolean, isLoading: boolean, wantsReset: boolean, wantsFocus: boolean}} Visit
  */
 
 /** @param {Place} place @returns {Visit} */
@@ -53,7 +53,7 @@ function content() {
     const {place, view, data, loadError} = visit;
     const failure = loadError ?? (pulse.streamError?.isRetryable ? null : pulse.streamError);
     if (data && pulse.beat) return view.draw(place, data);
-    return failure && [title(view.title(place)), h('p', {class: 'lead'}, failure.description)];
+    return failure && [title(view.title(place)), view.filter?.(place), h('p', {class: 'lead'}, failure.description)];
 }
 
 function draw() {
@@ -83,6 +83,7 @@ async function loadOnce(target) {
         pulse.access = await get('access');
         target.data = await target.view.load(target.place);
         target.loadError = null;
+        if (target.isOutcomeCurrent?.(target.data) === false) target.outcome = null;
         if (resets && target === visit) resetLists();
         target.wantsReset &&= !resets;
     } catch (error) {
@@ -136,10 +137,12 @@ signals.addEventListener('refresh', () => {
     load();
 });
 signals.addEventListener('rights', () => { visit.wantsReset = true; });
+signals.addEventListener('begin', () => { visit.outcome = null; });
 signals.addEventListener('done', (event) => {
-    const outcome = h('p', {class: 'done'}, /** @type {CustomEvent} */ (event).detail);
+    const {message, isCurrent} = /** @type {CustomEvent} */ (event).detail;
+    const outcome = h('p', {class: 'done'}, message);
     announce(outcome.textContent ?? '');
-    Object.assign(visit, {outcome, wantsReset: true, wantsFocus: true});
+    Object.assign(visit, {outcome, isOutcomeCurrent: isCurrent, wantsReset: true, wantsFocus: true});
     draw();
     load();
 });

@@ -5,6 +5,7 @@ import {confirmAction} from './dialog.js';
 import {h} from './dom.js';
 import {downtimeText, findings, localMember, membersTable, memberUiLink, roleOf, summary} from './health.js';
 import {actionButton, breadcrumb, command, definitionList, missingPermission, name, subtitle, title} from './parts.js';
+import {hrefTo} from './places.js';
 import {isAllowed, pulse} from './pulse.js';
 import {reportOutcome} from './signals.js';
 import {formatList, gavelCommand, pluralise, toSentence} from './words.js';
@@ -85,13 +86,19 @@ function replacement(health, old, mayWrite) {
     const names = (/** @type {Member[]} */ members) => formatList(members.map((each) => each.name));
     /** @param {boolean} isDone @param {import('./shapes.js').Child[]} content */
     const step = (isDone, ...content) => h('li', {class: isDone && 'finished'}, isDone && h('b', null, 'Done. '), content);
-    const [first] = learners;
+    const live = learners.filter((each) => each.heard), [first] = live;
+    const lost = learners.filter((each) => !each.heard).map((each) => [
+        h('p', null, `The learner ${each.name} is unreachable. Restart it, or remove it:`), command(gavelCommand('member rm', each.name, {}))]);
+    if (!health.leader_id) {
+        return h('section', null, subtitle('Replace this member'), h('p', null, 'Members can be replaced only while the cluster has a leader. ',
+            h('a', {href: hrefTo('')}, 'View health'), ' to restore the quorum first.'));
+    }
     return h('section', null, subtitle(old.heard ? 'Replace this member' : 'Restart or replace this member'),
         !old.heard && h('p', null, 'If its data directory is intact, restart ', h('code', null, 'gaveld'), ' on that host, and it catches up automatically. Otherwise, replace it:'),
         h('ol', {class: 'steps'},
-            step(Boolean(first), first ? `A new member has joined: ${names(learners)}.` : joinInstructions(health)),
+            step(Boolean(first), first ? `A new member has joined: ${names(live)}.` : joinInstructions(health), h('div', null, lost)),
             step(ready.length > 0, ready.length ? `${names(ready)} has caught up.` : !first ? 'Wait for the new member to appear here and catch up.'
-                : first.heard ? `${first.name} is catching up: ${pluralise(first.lag ?? 0, 'slot')} behind.` : `${first.name} is unreachable.`),
+                : `${first.name} is catching up: ${pluralise(first.lag ?? 0, 'slot')} behind.`),
             step(false, h('p', null, `Make the new member a voter and remove ${old.name}, in one step.`), !mayWrite ? h('p', {class: 'quiet'}, 'Not permitted: ', missingPermission('write', 'members'))
                 : ready.length === 0 ? h('button', {disabled: true}, 'Replace…')
                     : ready.map((each) => h('div', {'data-key': each.name}, actionButton(`Replace ${old.name} with ${each.name}…`, () => confirmReplacement(health, old, each)))))));

@@ -1,7 +1,7 @@
-// These pure functions merge two edits of one text: JSON objects field by field, and other texts line by line.
+// These pure functions merge two edits of one text: JSON objects field by field, arrays entry by entry, and other texts line by line.
 
 import {compactJson, JsonError, parseJson} from './json.js';
-import {compare} from './lines.js';
+import {commonAffixes, compare} from './lines.js';
 
 /** @import {JsonMember, JsonValue} from './json.js' */
 /**
@@ -23,6 +23,8 @@ function membersOf(value) {
  * @returns {string | undefined}
  */
 function mergeValues(pointer, values, resolve) {
+    const isDisputedArray = values.every((each) => each?.items) && new Set(values.map((each) => compactJson(each?.text ?? ''))).size === 3;
+    if (isDisputedArray) return mergeArrays(pointer, /** @type {JsonValue[]} */ (values), resolve);
     const [base, yours, theirs] = values.map(membersOf);
     if (!base || !yours || !theirs) return resolve(pointer || 'The whole value', ...values.map((each) => each?.text));
     const gaps = [...theirs.values(), ...yours.values()].map((each) => each.gap);
@@ -55,6 +57,62 @@ function hunksOf(base, edited, side) {
         if (sign !== '+') at++;
     }
     return hunks;
+}
+
+/**
+ * `kept` has the index in `edited` of each entry of `base` that still exists, and `added` the new entries before it.
+ * The entries in `guessed` were changed next to an addition or a removal, so they may be matched with the wrong one.
+ * @param {string[]} base @param {string[]} edited
+ */
+function matchEntries(base, edited) {
+    /** @type {Map<number, number>} */
+    const kept = new Map();
+    /** @type {Map<number, number[]>} */
+    const added = new Map();
+    const guessed = new Set();
+    let [at, shift] = [0, 0];
+    for (const {start, end, growth} of [...hunksOf(base, edited, 0), {start: base.length, end: base.length, growth: 0}]) {
+        for (; at < start; at++) kept.set(at, at + shift);
+        const paired = end - start + Math.min(growth, 0);
+        /** Pairs the first or the last entries of the range. @param {boolean} isFirst */
+        const pairs = (isFirst) => Array.from({length: paired}, (_, i) => isFirst ? [start + i, start + i + shift] : [end - 1 - i, end - 1 - i + shift + growth]);
+        const likeness = (/** @type {number[][]} */ all) => all.flatMap(([from, to]) => commonAffixes(base[from], edited[to])).reduce((a, b) => a + b, 0);
+        const isFirst = likeness(pairs(true)) >= likeness(pairs(false));
+        for (const [from, to] of pairs(isFirst)) {
+            kept.set(from, to);
+            if (growth !== 0) guessed.add(from);
+        }
+        if (growth > 0) added.set(isFirst ? end : start, Array.from({length: growth}, (_, i) => (isFirst ? end : start) + shift + i));
+        [at, shift] = [end, shift + growth];
+    }
+    return {kept, added, guessed};
+}
+
+/**
+ * Entries that both sides added at one place are all kept, theirs first.
+ * @param {string} pointer @param {JsonValue[]} arrays These are the base, yours and theirs. @param {Resolver} resolve
+ */
+function mergeArrays(pointer, arrays, resolve) {
+    const entries = arrays.map(({items = []}) => items.map((each) => each.value));
+    const [base, yourTexts, theirTexts] = entries.map((all) => all.map((each) => compactJson(each.text)));
+    const [yours, theirs] = [yourTexts, theirTexts].map((each) => matchEntries(base, each));
+    /** @type {(string | undefined)[]} */
+    const merged = [];
+    for (let at = 0; at <= base.length; at++) {
+        const onlyYours = yours.added.get(at) ?? [];
+        for (const index of theirs.added.get(at) ?? []) {
+            const same = onlyYours.findIndex((each) => yourTexts[each] === theirTexts[index]), {text} = entries[2][index];
+            if (same >= 0) onlyYours.splice(same, 1);
+            merged.push(resolve(`${pointer}/${index} (new)`, undefined, same >= 0 ? text : undefined, text));
+        }
+        for (const index of onlyYours) merged.push(resolve(`${pointer}/${index} (new)`, undefined, entries[1][index].text, undefined));
+        const values = [at, yours.kept.get(at), theirs.kept.get(at)].map((index, side) => entries[side][index ?? -1]);
+        const isGuess = yours.guessed.has(at) || theirs.guessed.has(at);
+        merged.push(isGuess ? resolve(`${pointer}/${at}`, ...values.map((each) => each?.text)) : mergeValues(`${pointer}/${at}`, values, resolve));
+    }
+    const gaps = [arrays[2], arrays[1]].flatMap(({items = []}) => items.map((each) => each.gap));
+    const separator = gaps.find((gap) => gap.includes(',')) ?? `,${gaps[0]}`;
+    return `[${gaps[0]}${merged.filter((each) => each !== undefined).join(separator)}${arrays[2].closing}`;
 }
 
 /** Changes that overlap or touch form one field, because their order would be a guess. @param {string[]} texts @param {Resolver} resolve */

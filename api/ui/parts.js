@@ -119,7 +119,7 @@ export function reasonInputs(note, isRequired, isLocked) {
     };
     return h('p', {class: 'pair', onkeydown: ignoreEnter},
         h('label', null, isRequired ? 'Reason' : 'Reason (optional, visible to others)', h('input', {
-            name: 'reason', value: note.reason, required: isRequired, readonly: isLocked, autocomplete: 'off', oninput: inputHandler((text) => { note.reason = text; })})),
+            name: 'reason', value: note.reason, required: isRequired, pattern: isRequired && '.*\\S.*', readonly: isLocked, autocomplete: 'off', oninput: inputHandler((text) => { note.reason = text; })})),
         h('label', {class: 'short'}, 'Your name', h('input', {
             name: 'author', value: author.get(), readonly: isLocked, autocomplete: 'off', oninput: inputHandler(author.set)})));
 }

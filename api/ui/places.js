@@ -9,7 +9,7 @@ let cluster = '';
 /** @param {string} name */
 export const encodePath = (name) => name.split('/').map(encodeURIComponent).join('/');
 
-/** URLSearchParams is unsuitable, because the API does not decode + as a space. @param {Record<string, string | number | boolean | undefined>} parameters */
+/** @param {Record<string, string | number | boolean | undefined>} parameters */
 export const queryOf = (parameters) => Object.entries(parameters).filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&');
 

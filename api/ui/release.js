@@ -1,4 +1,4 @@
-// This module has the dialog of a forced release. By default it asks the holder first, so two clients never use the lock at once.
+// This module has the dialogs that force a release and end a lock delay. A release asks the holder first by default, so two clients never use the lock at once.
 
 import {author, pathOf, send} from './api.js';
 import {confirmAction} from './dialog.js';
@@ -11,6 +11,9 @@ import {formatDuration, formatTime, gavelCommand, parseDuration} from './words.j
 
 /** @param {Holder} holder */
 export const grantOf = (holder) => `${holder.token} ${holder.session}`;
+
+/** @param {Lock} lock @param {Holder} holder */
+const isHeldBy = (lock, holder) => lock.holders.some((each) => grantOf(each) === grantOf(holder));
 
 /** @param {Lock} lock */
 function nextHolderText({queue: [next], holder_count, delay}) {
@@ -38,15 +41,15 @@ function releaseAction(lock, holder, asksFirst, outcome) {
     return {
         title: `Force release of ${lock.name} from ${clientName(holder)}?`,
         needsReason: true,
-        commandFor: (/** @type {string} */ reason) => gavelCommand('locks break', lock.name, {'ask-first': asksFirst, token, session, reason: reason || 'REASON'}),
+        commandFor: (/** @type {string} */ reason) => gavelCommand('locks break', lock.name, {immediately: !asksFirst, token, session, reason: reason || 'REASON'}),
         outdated(/** @type {{lock: Lock}} */ {lock: present}) {
-            if (!present.holders.some((each) => grantOf(each) === grantOf(holder))) return `${clientName(holder)} no longer holds the lock.`;
+            if (!isHeldBy(present, holder)) return `${clientName(holder)} no longer holds the lock.`;
             const isSame = releaseContext(present) === releaseContext(lock) && sharesToken(present, holder) === sharesToken(lock, holder);
             return isSame ? '' : 'The holders or the queue have changed. Close this dialog and review the lock again.';
         },
         /** @param {string} reason @param {Record<string, string>} headers */
         async execute(reason, headers) {
-            await send('DELETE', pathOf('locks', lock.name), {force: true, ask_first: asksFirst || undefined, token, session, reason, author: author.get() || undefined}, headers);
+            await send('DELETE', pathOf('locks', lock.name), {force: true, ask_first: asksFirst, token, session, reason, author: author.get() || undefined}, headers);
             return outcome();
         },
     };
@@ -57,10 +60,11 @@ function askFirst(lock, holder, session) {
     const ttl = parseDuration(session?.ttl ?? '');
     return {
         ...releaseAction(lock, holder, true, () => [boldClientName(holder), ' was asked to release the lock. It keeps the lock until it does so or its session expires.']),
+        isOutcomeCurrent: (/** @type {{lock: Lock}} */ {lock: present}) => isHeldBy(present, holder),
         choice: 'Ask the holder first',
         button: 'Ask to release',
         effects: [
-            [boldClientName(holder), ` is told to stop at its next keep-alive. It keeps the lock until it releases it or its session expires${ttl ? ` (TTL ${formatDuration(ttl)})` : ''}, so the next holder does not overlap with it.`],
+            [boldClientName(holder), ` is told to stop at its next keep-alive, with your name and reason. It keeps the lock until it releases it or its session expires${ttl ? ` (TTL ${formatDuration(ttl)})` : ''}, so the next holder does not overlap with it.`],
             // The pulse does not report what else the session acquires, so a count could be too low.
             'It loses its whole session, including any other locks, waits and ephemeral keys.',
             lock.queue[0] && [boldClientName(lock.queue[0]), ' is first in the queue.'],
@@ -88,4 +92,23 @@ const releaseNow = (lock, holder, session) => ({
 export function confirmForceRelease(lock, holder, session) {
     const methods = holder.asked_to_let_go ? [releaseNow] : [askFirst, releaseNow];
     confirmAction(...methods.map((method) => method(lock, holder, session)));
+}
+
+/** @param {Lock} lock @param {number} token This is the token of the last release. It keeps a late request from affecting the next holder. */
+export function confirmEndOfDelay(lock, token) {
+    confirmAction({
+        title: `End the lock delay of ${lock.name}?`,
+        needsReason: true,
+        button: 'End the delay',
+        effects: [
+            ['The former holder’s session expired. ', h('b', null, 'Its process may still be running'), ': stop it first if you can.'],
+            lock.queue[0] ? [boldClientName(lock.queue[0]), ' is first in the queue, and can acquire the lock immediately.'] : 'There are no waiters, so the lock becomes free.',
+            'This cannot be undone.'],
+        commandFor: (reason) => gavelCommand('locks break', lock.name, {immediately: true, token, reason: reason || 'REASON'}),
+        outdated: (/** @type {{lock: Lock}} */ {lock: present}) => present.delay && present.last_release?.token === token ? '' : 'The lock delay has ended.',
+        async execute(reason, headers) {
+            await send('DELETE', pathOf('locks', lock.name), {force: true, ask_first: false, token, reason, author: author.get() || undefined}, headers);
+            return 'The lock delay was ended.';
+        },
+    });
 }

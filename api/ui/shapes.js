@@ -18,7 +18,7 @@
  * @typedef {{session: string, session_name: string, since: string, mode: string}} Claim
  * @typedef {Claim & {token: number, metadata: object, asked_to_let_go?: Note}} Holder
  * @typedef {{name: string, held: boolean, limit?: number, holders: Holder[], holder_count: number,
- *     queue_length: number, waited_since?: string, delay?: {until: string}}} ListedLock
+ *     queue_length: number, waited_since?: string, delay?: {until: string}, paused_for?: string}} ListedLock
  * @typedef {{session: string, session_name?: string, token: number, at: string, reason: string,
  *     author?: string, comment?: string, identity?: string}} Release
  * @typedef {ListedLock & {queue: (Claim & {position: number})[],
@@ -39,8 +39,9 @@
 
 /**
  * `watches` returns the parameters of the pulse that triggers reloads. `isPolled` marks a view whose changes the pulse does not report.
+ * `filter` is also shown if the load fails, so that an invalid prefix can be corrected.
  * @template Data
- * @typedef {{title: (place: Place) => string, watches: (place: Place) => Record<string, string>, isPolled?: boolean,
+ * @typedef {{title: (place: Place) => string, watches: (place: Place) => Record<string, string>, isPolled?: boolean, filter?: (place: Place) => Child,
  *     load: (place: Place) => Promise<Data>, draw: (place: Place, data: Data) => Child[]}} View
  */
 

@@ -85,7 +85,7 @@ void write_body(JsonWriter& json, const MemberEvent& member) {
 }
 
 // One line, to its end.
-void write_rest(JsonWriter& json, const statemachine::Event& event, Values values = Values::with,
+void write_rest(JsonWriter& json, const statemachine::Event& event, Values values,
                 bool of_snapshot = false) {
     static_assert(fields_of<statemachine::Event> == 6);
     json.number("revision", event.revision);
@@ -152,10 +152,10 @@ std::string stream_event(std::string_view name, std::string_view data, std::opti
 }
 
 std::string stream_event(const statemachine::Event& event, core::HistoryId history,
-                         bool last_of_revision) {
+                         bool last_of_revision, Values values) {
     JsonWriter json;
     json.open('{');
-    write_rest(json, event);
+    write_rest(json, event, values);
     return stream_event(
         event_name(event.body), json.take(),
         last_of_revision ? std::optional(Position{event.revision, history}) : std::nullopt);
@@ -179,10 +179,10 @@ std::string without_names(std::string_view events) {
     return text;
 }
 
-std::string snapshot_event(const statemachine::Event& event) {
+std::string snapshot_event(const statemachine::Event& event, Values values) {
     JsonWriter json;
     json.open('{');
-    write_rest(json, event, Values::with, true);
+    write_rest(json, event, values, true);
     return stream_event(event_name(event.body), json.take(), std::nullopt);
 }
 

@@ -33,11 +33,11 @@ void write_identity(JsonWriter& json, std::string_view identity);
 // revision, so that a stream is never resumed in the middle of one.
 std::string stream_event(std::string_view name, std::string_view data, std::optional<Position> id);
 std::string stream_event(const statemachine::Event& event, core::HistoryId history,
-                         bool last_of_revision);
+                         bool last_of_revision, Values values);
 // Whole events of a stream, each with its name as the field "event" of its data instead.
 std::string without_names(std::string_view events);
 // One of those that tell together what is there: the change that left it so, or one that came
 // meanwhile.
-std::string snapshot_event(const statemachine::Event& event);
+std::string snapshot_event(const statemachine::Event& event, Values values);
 
 }  // namespace gavel::api

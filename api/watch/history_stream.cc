@@ -18,7 +18,7 @@ void HistoryStream::on_drained() {
 
 void HistoryStream::meanwhile(const Matched& matched) {
     if (!piece_.is_last) return;  // The next piece will have it.
-    const auto& text = matched.text(budget());
+    const auto& text = matched.text(values(), budget());
     if (text == nullptr) return cut();
     kept_bytes_ += text->size();
     kept_.push_back(text);
@@ -49,7 +49,7 @@ void HistoryStream::go_on() {
         if (bytes > replay_bytes && !text.empty()) break;
         if (bytes > replay_bytes && budget().is_overdrawn()) return cut();
         if (bytes > std::max(turn, replay_bytes)) return await_turn(bytes);
-        text += matched.text();
+        text += matched.text(values());
     }
     // Of a piece that shows nothing no drain follows.
     const bool shows = !text.empty();

@@ -2,8 +2,6 @@
 
 #include <variant>
 
-#include "api/watch/event_text.h"
-
 namespace gavel::api {
 
 using statemachine::Event;
@@ -20,19 +18,20 @@ std::size_t bytes_of(const std::vector<const Event*>& events) {
     return bytes;
 }
 
-const std::shared_ptr<const std::string>& Matched::text(Budget& budget) const {
-    if (text_ == nullptr && (!budget.is_overdrawn() || bytes_of(events_) <= Budget::small_bytes)) {
-        text_ = budget.hold(text());
+const std::shared_ptr<const std::string>& Matched::text(Values values, Budget& budget) const {
+    auto& shared = values == Values::in_base64 ? text_in_base64_ : text_;
+    if (shared == nullptr && (!budget.is_overdrawn() || bytes_of(events_) <= Budget::small_bytes)) {
+        shared = budget.hold(text(values));
     }
-    return text_;
+    return shared;
 }
 
-std::string Matched::text() const {
+std::string Matched::text(Values values) const {
     std::string text;
     for (std::size_t i = 0; i < events_.size(); ++i) {
         const bool last =
             i + 1 == events_.size() || events_[i + 1]->revision != events_[i]->revision;
-        text += stream_event(*events_[i], history_, last);
+        text += stream_event(*events_[i], history_, last, values);
     }
     return text;
 }

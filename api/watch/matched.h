@@ -8,6 +8,7 @@
 
 #include "api/budget.h"
 #include "api/http.h"
+#include "api/watch/event_text.h"
 #include "core/gateway.h"
 #include "core/watch/watch_filter.h"
 #include "statemachine/state.h"
@@ -23,9 +24,9 @@ public:
 
     const std::vector<const statemachine::Event*>& events() const { return events_; }
     // As they go over an event stream; whole revisions.
-    std::string text() const;
+    std::string text(Values values) const;
     // The same, one for all who ask. Null: it is large, and the budget is overdrawn.
-    const std::shared_ptr<const std::string>& text(Budget& budget) const;
+    const std::shared_ptr<const std::string>& text(Values values, Budget& budget) const;
     // The answer to long polls, which `make` makes for the first of them: one and the same for all.
     template <class Make>
     const Response& answer(Make make) const {
@@ -37,6 +38,7 @@ private:
     std::vector<const statemachine::Event*> events_;
     core::HistoryId history_;
     mutable std::shared_ptr<const std::string> text_{};
+    mutable std::shared_ptr<const std::string> text_in_base64_{};
     mutable std::optional<Response> answer_{};
 };
 

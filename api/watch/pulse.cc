@@ -9,14 +9,13 @@
 #include <utility>
 
 #include "api/access/authorisation.h"
-#include "api/access/request_slots.h"
+#include "api/access/limits.h"
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "api/resources/health.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
-#include "api/watch/filter_parameters.h"
-#include "api/watch/watch_rights.h"
+#include "api/watch/filters.h"
 #include "api/watch/watch_stream.h"
 #include "statemachine/locks/lock_activity.h"
 #include "statemachine/rows/digest.h"
@@ -238,7 +237,7 @@ NamedTargets named_targets_of(const Call& call, const core::WatchFilter& readabl
                               SessionId session) {
     NamedTargets targets{.session = session};
     for (const std::string& key : call.parameters.all("key")) {
-        const bool is_new = std::ranges::find(targets.keys, key) == targets.keys.end();
+        const bool is_new = !std::ranges::contains(targets.keys, key);
         if (is_new && targets.keys.size() < named_keys_max &&
             readable.matches(statemachine::KeyDeletedEvent{.key = key}))
             targets.keys.push_back(key);
@@ -261,18 +260,16 @@ void bind_pulse_to_rights(Call& call, const core::WatchFilter& requested,
 }  // namespace
 
 void get_pulse(const CallPtr& call) {
-    const auto requested = parse_watch_filter(*call);
-    if (!requested) return respond(call, requested.error());
-    const auto* named = call->parameters.find("session");
-    const auto session = named != nullptr ? parse_session_id(*named) : std::optional<SessionId>(0);
-    if (!session)
-        return respond(call, bad_parameter("session", "must be a session ID such as s123"));
+    RequestReader request(*call);
+    const core::WatchFilter requested = request.take(parse_watch_filter(*call));
+    const SessionId session = request.session(0).value_or(0);
+    if (request.problem()) return respond(call, *request.problem());
     // The refresh may find a new right, and the handler then starts again.
     if (!may_read_something(*call->auth.principal.rights))
         return require_rights(call, {first_need_of(match_all_filter())}, get_pulse);
 
-    const core::WatchFilter part = readable_part(*requested, *call->auth.principal.rights);
-    bind_pulse_to_rights(*call, *requested, part);
+    const core::WatchFilter part = readable_part(requested, *call->auth.principal.rights);
+    bind_pulse_to_rights(*call, requested, part);
     if (call->request.method == Method::head) return call->respond(stream_head());
     WatchHub& hub = call->services.hub;
     if (hub.stopped())
@@ -284,13 +281,14 @@ void get_pulse(const CallPtr& call) {
                      .filter = part,
                      .place = *std::move(slot),
                      .attention = hub.attend(),
-                     .revision = call->revision};
+                     .revision = call->revision,
+                     .accepts_stale = true};
     if (!hub.has_room_for(part))
         return respond(
             call,
             {ProblemCode::overloaded,
              "too many event streams are open on this member; retry later or use another member"});
-    const auto pulse = std::make_shared<Pulse>(stream, named_targets_of(*call, part, *session));
+    const auto pulse = std::make_shared<Pulse>(stream, named_targets_of(*call, part, session));
     pulse->start(std::move(stream));
 }
 

@@ -76,9 +76,9 @@ private:
         if (gone()) return;
         std::string text;
         for (; changed_.size() > 0 && text.size() < changed_bytes; ++retold_) {
-            text += snapshot_event(changed_.take());
+            text += snapshot_event(changed_.take(), values());
         }
-        for (const auto& event : piece.events) text += snapshot_event(event);
+        for (const auto& event : piece.events) text += snapshot_event(event, values());
         if (closes_at_ && changed_.size() == 0) text += closing_bookmark();
         // A piece that shows nothing, of free locks only, goes unnoticed, and no drain follows it.
         if (text.empty()) return go_on();

@@ -4,16 +4,14 @@
 #include <utility>
 
 #include "api/access/authorisation.h"
-#include "api/access/request_slots.h"
-#include "api/durations.h"
-#include "api/names.h"
+#include "api/access/limits.h"
+#include "api/cluster_contact.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
-#include "api/watch/filter_parameters.h"
+#include "api/watch/filters.h"
 #include "api/watch/history_stream.h"
 #include "api/watch/snapshot_stream.h"
-#include "api/watch/watch_rights.h"
 
 namespace gavel::api {
 namespace {
@@ -47,6 +45,7 @@ struct WatchRequest {
     bool begins_anew{};             // It resumed too late, and is to get the snapshot after all.
     bool is_linearizable{};         // A poll that must see every write completed before it.
     bool is_confirmed{};            // Its first read was linearizable, so later ones need not be.
+    bool accepts_stale{};           // It is served even by a member that is cut off.
     std::optional<milliseconds> heartbeat{};
 
     Revision revision() const { return since ? since->revision : 0; }
@@ -57,23 +56,28 @@ struct Start {
     Revision applied{};
     Revision floor{};
     bool foreign{};        // `since` counts in another history.
+    bool precedes_grant{};  // `since` is before the caller was allowed to read the keys.
     HistoryPiece piece{};  // What came above `since`.
     std::optional<core::WatchSnapshot::Piece> there{};
 
-    bool is_broken() const { return piece.compacted || foreign; }
+    bool is_broken() const { return piece.compacted || foreign || precedes_grant; }
 };
 
 // On the core thread.
 Start start_at(const Machine& state, const WatchRequest& asked, core::HistoryId history,
-               HistoryIndex& index) {
+               HistoryIndex& index, const AuthContext& auth) {
     Start start{.applied = state.applied(), .floor = state.globals().history_floor};
     start.foreign = asked.since && asked.since->contradicts(history);
-    const Revision after =
-        asked.since && !start.foreign ? std::min(asked.revision(), start.applied) : start.applied;
+    const Revision granted = asked.since ? readable_from(asked.filter, *rights_in(state, auth)) : 0;
+    start.precedes_grant = asked.revision() < granted;
+    const Revision after = asked.since && !start.is_broken()
+                               ? std::min(asked.revision(), start.applied)
+                               : start.applied;
     start.piece =
         HistoryPiece::read(state, asked.filter, index.skip(state, asked.filter, after),
                            asked.wait ? page_bytes_max : HistoryPiece::bytes_for_a_stream);
     if (start.piece.compacted) start.floor = asked.filter.history_floor(state);
+    if (start.precedes_grant) start.floor = std::max(granted, asked.filter.history_floor(state));
     if (asked.snapshot != nullptr && (!asked.since || start.is_broken())) {
         start.there = asked.snapshot->read(state, {});
     }
@@ -81,39 +85,33 @@ Start start_at(const Machine& state, const WatchRequest& asked, core::HistoryId 
 }
 
 // These two parameters let a client detect a member that is frozen or cut off.
-std::optional<Problem> parse_liveness(const Call& call, WatchRequest& asked) {
+void read_liveness(const Call& call, RequestReader& request, WatchRequest& asked) {
     if (call.parameters.find("consistency") != nullptr) {
-        if (!asked.wait) return bad_parameter("consistency", "requires the wait parameter");
-        const auto options = read_options(call);
-        if (!options) return options.error();
-        asked.is_linearizable = !options->stale;
+        asked.accepts_stale = request.take(read_options(call)).stale;
+        asked.is_linearizable = !asked.accepts_stale;
+        if (!asked.wait && !asked.accepts_stale)
+            request.reject("consistency", "must be stale without the wait parameter");
     }
-    const auto heartbeat = call.parameters.duration("heartbeat", call.services.options.wait_max);
-    if (!heartbeat) return heartbeat.error();
-    if (*heartbeat && (asked.wait || **heartbeat < std::chrono::seconds(1)))
-        return bad_parameter("heartbeat", "applies only to streams, and must be at least 1s");
-    asked.heartbeat = *heartbeat;
-    return std::nullopt;
+    asked.heartbeat = request.duration("heartbeat", {}, call.services.options.wait_max);
+    if (asked.heartbeat && (asked.wait || *asked.heartbeat < std::chrono::seconds(1)))
+        request.reject("heartbeat", "applies only to streams, and must be at least 1s");
 }
 
 Result<WatchRequest, Problem> parse_watch(const Call& call) {
-    WatchRequest asked;
-    auto filter = parse_watch_filter(call);
-    if (!filter) return filter.error();
-    asked.filter = *std::move(filter);
+    RequestReader request(call);
+    WatchRequest asked{.filter = request.take(parse_watch_filter(call))};
     if (asked.filter == core::WatchFilter{}) {
-        return bad_parameter("prefix",
-                             "one of prefix, key, locks or members is required; use an empty "
-                             "prefix= to watch all keys");
+        request.reject("prefix",
+                       "one of prefix, key, locks or members is required; use an empty prefix= to "
+                       "watch all keys");
     }
-    if (const auto* since = call.parameters.find("since")) {
-        asked.since = parse_position(*since);
-        if (!asked.since) return bad_parameter("since", "must be a revision or an event ID");
-    }
-    const auto wait = call.parameters.duration("wait", call.services.options.wait_max);
-    if (!wait) return wait.error();
-    asked.wait = *wait;
-    asked.wait_end = steady_clock::now() + wait->value_or(milliseconds(0));
+    const auto* since = call.parameters.find("since");
+    if (since != nullptr) asked.since = parse_position(*since);
+    if (since != nullptr && !asked.since)
+        request.reject("since", "must be a revision or an event ID");
+    asked.wait = request.duration("wait", {}, call.services.options.wait_max);
+    if (request.problem()) return *request.problem();
+    asked.wait_end = steady_clock::now() + asked.wait.value_or(milliseconds(0));
     const auto* last = call.request.header("last-event-id");
     // An EventSource that is made anew cannot set the field.
     const bool is_in_header = last != nullptr && !last->empty();
@@ -128,17 +126,12 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
         }
         asked.resumed = true;
     }
-    if (!asked.wait && call.parameters.find("values") != nullptr)
-        return bad_parameter("values", "requires the wait parameter");
-    const auto snapshot = call.parameters.flag("snapshot");
-    if (!snapshot) return snapshot.error();
-    if (*snapshot && (asked.wait || call.parameters.find("since") != nullptr)) {
-        return bad_parameter("snapshot",
-                             "applies only to streams and cannot be combined with since or wait");
-    }
-    asked.wants_snapshot = *snapshot;
-    if (auto problem = parse_liveness(call, asked)) return *std::move(problem);
-    return asked;
+    asked.wants_snapshot = request.flag("snapshot");
+    if (asked.wants_snapshot && (asked.wait || since != nullptr))
+        request.reject("snapshot",
+                       "applies only to streams and cannot be combined with since or wait");
+    read_liveness(call, request, asked);
+    return request.result(std::move(asked));
 }
 
 Problem broken(const Start& start) {
@@ -149,6 +142,12 @@ Problem broken(const Start& start) {
         return {ProblemCode::other_cluster,
                 "since refers to another cluster, or to this cluster before it was restored or "
                 "recreated",
+                members};
+    }
+    if (start.precedes_grant) {
+        return {ProblemCode::compacted,
+                "without the permission history, the caller may see changes only after revision " +
+                    oldest,
                 members};
     }
     return {ProblemCode::compacted, "changes are retained only after revision " + oldest + "",
@@ -163,8 +162,11 @@ public:
     // up.
     using Answer = std::function<bool(const CallPtr& call, const Matched* matched)>;
 
-    OnceWatcher(CallPtr call, Answer answer, std::shared_ptr<void> place)
-        : call_(std::move(call)), answer_(std::move(answer)), place_(std::move(place)) {}
+    OnceWatcher(CallPtr call, Answer answer, std::shared_ptr<void> place, bool accepts_stale)
+        : call_(std::move(call)),
+          answer_(std::move(answer)),
+          place_(std::move(place)),
+          accepts_stale_(accepts_stale) {}
 
     // Before the query that shows whether there is anything to wait for.
     static void announce(Call& call) {
@@ -187,8 +189,18 @@ public:
     void on_access_changed() override {
         if (recheck_access(*call_)) finish(nullptr);
     }
+    std::optional<statemachine::TokenId> token() const override { return call_->auth.token_id(); }
     void on_changes(const Matched& matched) override { finish(&matched); }
-    void on_tick(steady_clock::time_point) override {}
+    void on_tick(steady_clock::time_point) override {
+        const auto self = shared_from_this();
+        if (done_) return;
+        if (call_->services.gateway.is_cut_off() && !accepts_stale_) {
+            respond(call_, cut_off());
+            leave();
+        } else if (unknown_endpoints(*call_) != nullptr) {
+            finish(nullptr);
+        }
+    }
     void on_passed_over() override { finish(nullptr); }
     void on_end() override { finish(nullptr); }
 
@@ -212,6 +224,7 @@ private:
     CallPtr call_;
     Answer answer_;
     std::shared_ptr<void> place_;
+    bool accepts_stale_;
     Timer timer_{};
     bool done_{};
 };
@@ -343,7 +356,7 @@ void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start
     const auto answer = [since](const CallPtr& back, const Matched* matched) {
         return end_poll(back, matched, since);
     };
-    std::make_shared<OnceWatcher>(call, answer, std::move(place))
+    std::make_shared<OnceWatcher>(call, answer, std::move(place), asked.accepts_stale)
         ->start(asked.filter, left, asked.attention);
 }
 
@@ -394,7 +407,8 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
         .revision = revision,
         .first = std::move(first),
         .is_far_behind = start.floor > 0 && revision < std::midpoint(start.floor, start.applied),
-        .heartbeat = asked.heartbeat};
+        .heartbeat = asked.heartbeat,
+        .accepts_stale = asked.accepts_stale};
     if (start.there) return begin_stream(std::move(stream), asked.snapshot, *start.there);
     begin_stream(std::move(stream), start.piece);
 }
@@ -424,8 +438,8 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
         .watches = true};
     query(
         call, options,
-        [asked, &gateway, &index = call->services.hub.index()](const Machine& state) {
-            return start_at(state, asked, gateway.history_id(), index);
+        [call, asked, &gateway, &index = call->services.hub.index()](const Machine& state) {
+            return start_at(state, asked, gateway.history_id(), index, call->auth);
         },
         [asked, is_stale = options.stale](const CallPtr& back, const Start& start,
                                           Revision applied) {
@@ -459,6 +473,10 @@ void watch(const CallPtr& call) {
     if (part == core::WatchFilter{})
         return require_rights(call, {first_need_of(asked.filter)}, watch);
     bind_to_rights(*call, std::exchange(asked.filter, part), part);
+    if (call->services.gateway.is_cut_off() && !asked.accepts_stale) {
+        const bool is_event_source = !asked.wait && (asked.resumed || call->has_unnamed_events);
+        return is_event_source ? come_again(call) : respond(call, cut_off());
+    }
     if (asked.wants_snapshot)
         asked.snapshot = std::make_shared<const core::WatchSnapshot>(asked.filter);
     // Before it costs the core anything. A poll that finds something does not wait.
@@ -508,14 +526,13 @@ bool differs(const Matched& matched, const KeyConditions& conditions, KeySeen& s
 
 }  // namespace
 
-void wait_for_key(const CallPtr& call, core::ReadOptions options, milliseconds wait) {
-    const auto conditions = key_conditions(*call);
-    if (!conditions) return respond(call, conditions.error());
+void wait_for_key(const CallPtr& call, core::ReadOptions options, const KeyConditions& conditions,
+                  milliseconds wait) {
     options.watches = true;
     OnceWatcher::announce(*call);
     query(
         call, options, [call](const Machine& state) { return state.key(call->name); },
-        [conditions = *conditions, wait_end = steady_clock::now() + wait,
+        [conditions, wait_end = steady_clock::now() + wait, accepts_stale = options.stale,
          attention = call->services.hub.attend()](const CallPtr& back, const Ptr<KeyValue>& value,
                                                   Revision applied) {
             back->services.hub.advance(applied);
@@ -531,7 +548,7 @@ void wait_for_key(const CallPtr& call, core::ReadOptions options, milliseconds w
                 tell_key(asker, seen, conditions);
                 return true;
             };
-            std::make_shared<OnceWatcher>(back, answer, std::move(place))
+            std::make_shared<OnceWatcher>(back, answer, std::move(place), accepts_stale)
                 ->start(core::WatchFilter{.keys = {back->name}}, left, attention);
         });
 }

@@ -72,13 +72,24 @@ bool WatchHub::has_room_for(const core::WatchFilter& tidy) const {
 void WatchHub::add(core::WatchFilter filter, std::shared_ptr<Watcher> watcher,
                    Attention attention) {
     Group& group = group_of(std::move(filter));
-    where_[watcher.get()] = {&group, std::move(attention), group.watchers.size()};
+    const auto token = watcher->token();
+    where_[watcher.get()] = {&group, std::move(attention), group.watchers.size(), token};
+    if (token) by_token_[*token].insert(watcher.get());
+    if (token && !access_->tokens.contains(*token)) new_tokens_.insert(*token);
     group.watchers.push_back(std::move(watcher));
 }
 
 void WatchHub::remove(const Watcher* watcher) {
     const auto at = where_.find(watcher);
     if (at == where_.end()) return;
+    if (const auto token = at->second.token) {
+        auto& others = by_token_.at(*token);
+        others.erase(watcher);
+        if (others.empty()) {
+            by_token_.erase(*token);
+            new_tokens_.erase(*token);
+        }
+    }
     Group& group = *at->second.group;
     const std::size_t index = at->second.index;
     where_.at(group.watchers.back().get()).index = index;
@@ -184,8 +195,25 @@ void WatchHub::tick(std::chrono::steady_clock::time_point now) {
     for (const auto& watcher : everyone()) watcher->on_tick(now);
 }
 
-void WatchHub::on_access_changed() {
-    for (const auto& watcher : everyone()) watcher->on_access_changed();
+void WatchHub::on_access_changed(statemachine::Ptr<statemachine::AccessState> access) {
+    const auto before = std::exchange(access_, std::move(access));
+    // A token that was created and revoked between the two states is in neither.
+    auto tokens = std::exchange(new_tokens_, {});
+    if (before->switched != access_->switched || !before->rights.is_copy_of(access_->rights)) {
+        for (const auto& watcher : everyone()) watcher->on_access_changed();
+        return;
+    }
+    for (const auto token : before->tokens.keys_missing_in(access_->tokens)) tokens.insert(token);
+    std::vector<std::shared_ptr<Watcher>> affected;
+    for (const auto token : tokens) {
+        const auto found = by_token_.find(token);
+        if (found == by_token_.end() || access_->tokens.contains(token)) continue;
+        for (const Watcher* watcher : found->second) {
+            const Place& place = where_.at(watcher);
+            affected.push_back(place.group->watchers[place.index]);
+        }
+    }
+    for (const auto& watcher : affected) watcher->on_access_changed();
 }
 
 void WatchHub::end_all() {

@@ -17,12 +17,11 @@
 #include "api/budget.h"
 #include "api/http.h"
 #include "api/places.h"
-#include "api/watch/history_index.h"
-#include "api/watch/prefix_tree.h"
+#include "api/watch/resumption.h"
 #include "api/watch/selections.h"
-#include "api/watch/watch_start_limiter.h"
 #include "core/gateway.h"
 #include "core/watch/watch_filter.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/state.h"
 
 namespace gavel::api {
@@ -56,6 +55,8 @@ public:
         virtual void on_aged() {}
         // Its caller may have lost a right. May call remove().
         virtual void on_access_changed() {}
+        // Returns the access token that its caller presented.
+        virtual std::optional<statemachine::TokenId> token() const { return std::nullopt; }
         // Nothing more is handed out, from the hub's position on: a last word, no more.
         virtual void on_end() = 0;
     };
@@ -81,7 +82,9 @@ public:
     void on_changes(const std::vector<statemachine::Ptr<statemachine::Change>>& changes,
                     core::HistoryId history);
     void tick(std::chrono::steady_clock::time_point now);
-    void on_access_changed();
+    // Tells the watchers that may have lost a right. A change of tokens alone concerns only the
+    // watchers of those that are gone.
+    void on_access_changed(statemachine::Ptr<statemachine::AccessState> access);
     // Ends all watchers there are, with their position: changes that come next are not to be had.
     void end_all();
     // The same, for the server stops: nobody may be added any more.
@@ -104,6 +107,7 @@ private:
         Group* group{};
         Attention attention{};
         std::size_t index{};  // Among the watchers of its group.
+        std::optional<statemachine::TokenId> token{};
     };
     struct TextHash {
         using is_transparent = void;
@@ -124,6 +128,10 @@ private:
 
     std::map<core::WatchFilter, std::unique_ptr<Group>> groups_;
     std::unordered_map<const Watcher*, Place> where_{};
+    // This is the state of the latest on_access_changed().
+    statemachine::Ptr<statemachine::AccessState> access_ = statemachine::disabled_access_state();
+    std::map<statemachine::TokenId, std::set<const Watcher*>> by_token_{};
+    std::set<statemachine::TokenId> new_tokens_{};  // These are in by_token_, but not in access_.
     std::size_t names_ = 0;  // Of all groups.
     std::uint64_t aged_bytes_ = 0;
     std::chrono::steady_clock::time_point told_of_age_at_{};

@@ -67,7 +67,7 @@ void Stream::on_changes(const Matched& matched) {
     if (gone_) return;
     if (!has_caught_up()) return meanwhile(matched);
     is_quiet_ = false;
-    send(matched.text(budget()));
+    send(matched.text(values_, budget()));
 }
 
 void Stream::on_aged() {
@@ -77,7 +77,15 @@ void Stream::on_aged() {
 }
 
 void Stream::on_tick(std::chrono::steady_clock::time_point now) {
-    if (gone_ || !has_caught_up()) return;
+    if (gone_) return;
+    const core::Gateway& gateway = call_->services.gateway;
+    if (gateway.is_cut_off() && !accepts_stale_) return finish();
+    if (!has_caught_up()) return;
+    // Only the head of a new stream can tell the client of other members.
+    if (call_->request.header("known-endpoints") != nullptr && gateway.endpoints() != endpoints_) {
+        bookmark();
+        return gone_ ? void() : finish();
+    }
     const auto usual = call_->services.options.bookmark_interval;
     if (now - last_bookmark_ < std::min(usual, heartbeat_.value_or(usual))) return;
     note_bookmark(now);
@@ -107,7 +115,7 @@ bool Stream::is_still_allowed() {
 void Stream::end_with(const Problem& problem) {
     if (gone_) return;
     JsonWriter json;
-    json.open('{').text("reason", slug(problem.code)).text("detail", problem.detail).close('}');
+    json.open('{').text("reason", problem.code.slug).text("detail", problem.detail).close('}');
     call_->write_stream(as_asked(*call_, std::make_shared<const std::string>(
                                              stream_event("access", json.take(), std::nullopt))));
     finish();

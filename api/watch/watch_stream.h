@@ -8,6 +8,7 @@
 
 #include "api/call.h"
 #include "api/http.h"
+#include "api/watch/event_text.h"
 #include "api/watch/watch_hub.h"
 
 namespace gavel::api {
@@ -23,6 +24,7 @@ struct NewStream {
     bool is_far_behind{};               // Its position may soon be forgotten.
     // The client may ask for more frequent bookmarks than the default.
     std::optional<std::chrono::milliseconds> heartbeat{};
+    bool accepts_stale{};  // It stays open while the member is cut off.
 };
 
 Response stream_head();
@@ -38,13 +40,15 @@ public:
         : call_(std::move(given.call)),
           filter_(std::move(given.filter)),
           place_(std::move(given.place)),
-          heartbeat_(given.heartbeat) {}
+          heartbeat_(given.heartbeat),
+          accepts_stale_(given.accepts_stale) {}
 
     void start(NewStream given);
     void on_changes(const Matched& matched) override;
     void on_aged() override;
     void on_tick(std::chrono::steady_clock::time_point now) override;
     void on_access_changed() override { static_cast<void>(is_still_allowed()); }
+    std::optional<statemachine::TokenId> token() const override { return call_->auth.token_id(); }
     void on_end() override;
 
 protected:
@@ -57,6 +61,7 @@ protected:
 
     const CallPtr& call() const { return call_; }
     const core::WatchFilter& filter() const { return filter_; }
+    Values values() const { return values_; }
     bool gone() const { return gone_; }
     WatchHub& hub() const { return call_->services.hub; }
     Budget& budget() const { return call_->services.answers; }
@@ -81,6 +86,10 @@ private:
     core::WatchFilter filter_;
     std::shared_ptr<void> place_;
     std::optional<std::chrono::milliseconds> heartbeat_;
+    bool accepts_stale_;
+    Values values_ = values_for(call_->parameters);
+    // A client that follows the membership received these with the head of the stream.
+    statemachine::Ptr<core::Endpoints> endpoints_ = call_->services.gateway.endpoints();
     std::chrono::steady_clock::time_point last_bookmark_{};
     bool is_quiet_ = true;  // No event came for it since the last on_aged().
     bool gone_{};

@@ -11,10 +11,8 @@
 #include "api/access/authorisation.h"
 #include "api/resources/resources.h"
 #include "api/route.h"
-#include "api/write/reauthorisation.h"
 #include "base/hash.h"
 #include "statemachine/client_response.h"
-#include "statemachine/keys/long_names.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -34,18 +32,6 @@ std::uint64_t hash_request(const Request& request, std::string_view body) {
         if (value != nullptr) hash = hash64(*value, hash64(name, hash));
     }
     return hash;
-}
-
-// Below level 8, a long key name gets the status and the code that earlier versions gave it.
-Problem long_name_error(const Call& call) {
-    const Route& route = *call.auth.route;
-    const bool is_in_path =
-        route.capture == Route::Capture::rest || route.capture == Route::Capture::prefix;
-    const ProblemCode otherwise =
-        route.takes_body ? ProblemCode::malformed_body : ProblemCode::bad_parameter;
-    return {is_in_path || call.speaks_consul ? ProblemCode::bad_name : otherwise,
-            "a key name must not be longer than 400 bytes until the upgrade is finalised: upgrade "
-            "all members, then run 'gavel upgrade'; nothing was done"};
 }
 
 // Hands the command to the core, and brings the result back to the HTTP thread.
@@ -145,25 +131,19 @@ void record_fingerprint(Call& call, const statemachine::Command& command) {
 }
 
 void submit_once(const CallPtr& call, statemachine::Command command, Finish finish) {
-    const bool is_name_too_long = call->services.gateway.level() < statemachine::long_names_level &&
-                                  statemachine::has_long_key_name(command);
     core::Submission submission{.command = std::move(command)};
     const auto* key = idempotency_key_of(*call);
     if (key != nullptr) submission.idempotency = {*key, call->fingerprint};
-    submit_to_core(
-        call, std::move(submission),
-        [finish = std::move(finish), has_key = key != nullptr, is_name_too_long](
-            const CallPtr& back, const core::SubmitResult& result) {
-            if (const auto* failure = std::get_if<core::Failure>(&result)) {
-                if (is_name_too_long && failure->kind == core::Failure::Kind::needs_level)
-                    return respond(back, long_name_error(*back));
-                return respond(back, to_problem(*failure, has_key));
-            }
-            const auto& executed = std::get<core::Executed>(result);
-            if (const auto denial = reauthorise(*back, executed))
-                return deny_request(back, *denial);
-            finish(back, executed);
-        });
+    submit_to_core(call, std::move(submission),
+                   [finish = std::move(finish), has_key = key != nullptr](
+                       const CallPtr& back, const core::SubmitResult& result) {
+                       if (const auto* failure = std::get_if<core::Failure>(&result))
+                           return respond(back, to_problem(*failure, has_key));
+                       const auto& executed = std::get<core::Executed>(result);
+                       if (const auto denial = reauthorise(*back, executed))
+                           return deny_request(back, *denial);
+                       finish(back, executed);
+                   });
 }
 
 void submit_follow_up(const CallPtr& call, statemachine::Command command, FinishFollowUp finish) {

@@ -15,8 +15,8 @@ namespace gavel::api {
 // Responds to the outcome of a command.
 using Finish = std::function<void(const CallPtr& call, const core::Executed& executed)>;
 
-// A handler that may respond without execute() calls this first, so that whether a request is
-// well-formed does not depend on the state.
+// The router calls this before the handler, so that whether a request is well-formed does not
+// depend on the state.
 std::optional<Problem> validate_idempotency_key(const Call& call);
 
 // Stores a hash of the request in the call. A key may be reused only with the same hash.

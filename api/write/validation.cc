@@ -6,15 +6,20 @@
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "api/access/redaction.h"
 #include "api/json/json.h"
 #include "api/json/schema_book.h"
 #include "api/resources/resources.h"
+#include "base/utf8.h"
+#include "statemachine/keys/content_types.h"
 #include "statemachine/keys/schemas.h"
 
 namespace gavel::api {
 namespace {
+
+using statemachine::ValueForm;
 
 // A view of one value that a command stores.
 struct StoredValue {
@@ -23,44 +28,28 @@ struct StoredValue {
     std::string_view value{};
     // This is where the command records the schema's revision. It is null in a rollback.
     statemachine::Revision* schema{};
+    statemachine::ValueForm form{};
+    std::string* default_type{};  // This is the put's `content_type`.
 };
 
-// Returns the puts of the command in order, including both branches of a transaction.
-std::vector<StoredValue> values_put_by(statemachine::Command& command) {
-    std::vector<StoredValue> values;
-    const auto add = [&](auto& put) {
-        values.push_back({put.key, put.content_type, put.value.view(), &put.schema});
-    };
-    if (auto* put = std::get_if<statemachine::PutKey>(&command)) add(*put);
-    if (auto* consul = std::get_if<statemachine::ConsulTransact>(&command)) {
-        for (auto& operation : consul->operations) {
-            if (operation.puts()) add(operation);
-        }
-    }
-    if (auto* transact = std::get_if<statemachine::Transact>(&command)) {
-        for (auto* branch : {&transact->then, &transact->otherwise}) {
-            for (auto& operation : *branch) {
-                if (auto* put = std::get_if<statemachine::PutOperation>(&operation)) add(*put);
-            }
-        }
-    }
-    return values;
+std::size_t count_puts(const statemachine::Command& command) {
+    std::size_t puts = 0;
+    statemachine::for_each_put(command, [&puts](const auto&) { ++puts; });
+    return puts;
 }
 
 Problem schema_violation(const Call& call, std::string_view key,
                          const SchemaBook::Verdict& verdict) {
-    JsonWriter quoted_key;
-    quoted_key.text(key);
+    JsonWriter json;
+    json.text("key", key);
     if (!may_see_schema_of(call, key)) {
         return {ProblemCode::schema_violation,
-                "the value of '" + std::string(key) + "' violates its schema",
-                ",\"key\":" + quoted_key.take(), std::string(partial_field)};
+                "the value of '" + std::string(key) + "' violates its schema", ',' + json.take(),
+                std::string(partial_field)};
     }
-    JsonWriter schema;
-    schema.open('{').text("prefix", verdict.schema->prefix);
-    schema.number("revision", verdict.schema->revision).close('}');
-    JsonWriter violations;
-    write_violations(violations, verdict.reasons);
+    json.key("schema").open('{').text("prefix", verdict.schema->prefix);
+    json.number("revision", verdict.schema->revision).close('}');
+    write_violations(json.key("violations"), verdict.reasons);
     const auto& first = verdict.reasons.front();
     // Every reason is a predicate whose subject is the value at the reason's pointer.
     const std::string subject =
@@ -68,8 +57,7 @@ Problem schema_violation(const Call& call, std::string_view key,
     return {ProblemCode::schema_violation,
             "the value of '" + std::string(key) + "' violates the schema for '" +
                 verdict.schema->prefix + "': " + subject + first.text,
-            ",\"key\":" + quoted_key.take() + ",\"schema\":" + schema.take() +
-                ",\"violations\":" + violations.take()};
+            ',' + json.take()};
 }
 
 // Validates the values of one command in slices. It is owned by its pending task or query, and used
@@ -82,15 +70,19 @@ public:
     void validate_command(statemachine::Command& command, ValidationAttempt attempt) {
         rollback_ = std::get_if<statemachine::RollBack>(&command);
         if (rollback_ != nullptr) return read_rollback_plan();
-        values_ = values_put_by(command);
+        statemachine::for_each_put(command, [this](auto& put) {
+            values_.push_back({put.key, put.content_type, put.value.view(), &put.schema, put.form,
+                               &put.content_type});
+        });
+        if (attempt == ValidationAttempt::retry) return check_present_types();
         const std::size_t cost = estimate_cost();
-        if (cost == 0 && attempt == ValidationAttempt::first) return validate_all();
-        enqueue(cost);
+        cost == 0 ? validate_all() : enqueue(cost);
     }
 
+private:
     void validate_plan(const statemachine::RollBackPlan& plan) {
         if (call_->services.gateway.schemas() == nullptr) {
-            if (rollback_ != nullptr) rollback_->judged = 0;
+            rollback_->judged = 0;
             return done_(std::nullopt);
         }
         is_final_ = true;
@@ -102,7 +94,6 @@ public:
         validate_all();
     }
 
-private:
     // A rollback does not carry its values, so they are read from the key history.
     void read_rollback_plan() {
         query(
@@ -112,6 +103,41 @@ private:
             },
             [self = shared_from_this()](const CallPtr&, const statemachine::RollBackPlan& plan,
                                         std::uint64_t) { self->validate_plan(plan); });
+    }
+
+    // The state machine also rejects a value that is invalid for the type that its key keeps.
+    void check_present_types() {
+        struct Mismatch {
+            const StoredValue* stored{};
+            std::string type{};
+        };
+        query(
+            call_, {.stale = true, .timeout = call_->services.options.request_timeout},
+            [self = shared_from_this()](const statemachine::Machine& state) {
+                for (const StoredValue& stored : self->values_) {
+                    const auto old = state.key(stored.key);
+                    if (!self->call_->speaks_consul &&
+                        !statemachine::stored_type(old.get(), {.form = stored.form}))
+                        return Mismatch{&stored, std::string(old->content_type)};
+                }
+                return Mismatch{};
+            },
+            [self = shared_from_this()](const CallPtr&, const Mismatch& found, std::uint64_t) {
+                if (found.stored == nullptr) return self->enqueue(self->estimate_cost());
+                self->done_(invalid_for_type(found.stored->key, found.type, found.stored->value));
+            });
+    }
+
+    // Under a schema, a value without a stated type is JSON.
+    std::string_view type_to_validate(StoredValue& stored) const {
+        using statemachine::ValueForm;
+        if (stored.form == ValueForm::stated || is_json_type(stored.content_type) ||
+            SchemaBook::governing(schemas_, stored.key) == nullptr) {
+            return stored.content_type;
+        }
+        constexpr std::string_view json = "application/json";
+        if (stored.form == ValueForm::json) stored.content_type = *stored.default_type = json;
+        return json;
     }
 
     // Returns the cost in bytes, or 0 if no schema applies to any value. A unit of effort takes
@@ -145,11 +171,11 @@ private:
 
     void validate_slice() {
         for (Effort slice{.left = effort_per_turn}; next_ < values_.size() && slice.left > 0;) {
-            const StoredValue& stored = values_[next_++];
+            StoredValue& stored = values_[next_++];
             const std::uint64_t allowed = std::min(Effort::most, effort_.left);
             Effort effort{.left = allowed};
             const auto verdict = call_->services.schemas.judge(
-                schemas_, stored.key, stored.content_type, stored.value, effort);
+                schemas_, stored.key, type_to_validate(stored), stored.value, effort);
             if (!verdict.reasons.empty()) return on_invalid(stored.key, verdict);
             if (stored.schema != nullptr) *stored.schema = verdict.revision();
             const std::uint64_t spent = allowed - effort.left;
@@ -195,7 +221,7 @@ private:
     CallPtr call_;
     Deadline deadline_;
     OnValidated done_;
-    statemachine::RollBack* rollback_ = nullptr;        // It is null for puts and dry runs.
+    statemachine::RollBack* rollback_ = nullptr;        // It is null for puts.
     std::optional<statemachine::RollBackPlan> plan_{};  // It owns the values of a rollback.
     std::vector<StoredValue> values_{};
     core::Gateway::Schemas schemas_{};
@@ -204,11 +230,24 @@ private:
     bool is_final_ = false;  // The state has been read, so a violation needs no second pass.
 };
 
+// Returns nothing if an element of the list is neither "true" nor "false".
+std::optional<std::vector<bool>> parse_flag_list(std::string_view list) {
+    std::vector<bool> flags;
+    for (std::size_t at = 0; at <= list.size();) {
+        const std::size_t end = std::min(list.find(',', at), list.size());
+        auto word = list.substr(at, end - at);
+        while (word.starts_with(' ')) word.remove_prefix(1);
+        if (word != "true" && word != "false") return std::nullopt;
+        flags.push_back(word == "true");
+        at = end + 1;
+    }
+    return flags;
+}
+
 }  // namespace
 
-bool stores_values(statemachine::Command& command) {
-    return std::holds_alternative<statemachine::RollBack>(command) ||
-           !values_put_by(command).empty();
+bool stores_values(const statemachine::Command& command) {
+    return std::holds_alternative<statemachine::RollBack>(command) || count_puts(command) != 0;
 }
 
 void validate_values(const CallPtr& call, statemachine::Command& command, Deadline deadline,
@@ -220,17 +259,49 @@ void validate_values(const CallPtr& call, statemachine::Command& command, Deadli
         ->validate_command(command, attempt);
 }
 
-void validate_rollback_plan(const CallPtr& call, const statemachine::RollBackPlan& plan,
-                            Deadline deadline, OnValidated done) {
-    std::make_shared<SchemaValidator>(call, deadline, std::move(done))->validate_plan(plan);
-}
-
 void write_violations(JsonWriter& json, const std::vector<JsonSchema::Reason>& reasons) {
     json.open('[');
     for (const auto& reason : reasons) {
         json.open('{').text("pointer", reason.pointer).text("reason", reason.text).close('}');
     }
     json.close(']');
+}
+
+ValueForm form_of(const Call& call, std::string_view value) {
+    if (call.services.gateway.level() < statemachine::one_holder_level) return ValueForm::stated;
+    if (is_json(value)) return ValueForm::json;
+    return valid_utf8(value) ? ValueForm::text : ValueForm::bytes;
+}
+
+std::optional<Problem> set_value_forms(const Call& call, statemachine::Command& command) {
+    const auto* header = call.request.header("keep-type");
+    const auto keeps = header != nullptr ? parse_flag_list(*header) : std::vector<bool>();
+    if (!keeps || (keeps->size() > 1 && keeps->size() != count_puts(command))) {
+        return Problem{ProblemCode::bad_header,
+                       "Keep-Type must be true or false, or list one of them for each put"};
+    }
+    std::size_t next = 0;
+    statemachine::for_each_put(command, [&](auto& put) {
+        // The parser has set the highest form that the value may be taken for.
+        if (!keeps->empty()) {
+            const bool is_kept = (*keeps)[next++ % keeps->size()];
+            if (!is_kept || put.form == ValueForm::stated)
+                put.form = is_kept ? ValueForm::json : ValueForm::stated;
+        }
+        if (put.form != ValueForm::stated)
+            put.form = std::min(put.form, form_of(call, put.value.view()));
+    });
+    return std::nullopt;
+}
+
+Problem invalid_for_type(std::string_view key, std::string_view type, std::string_view value) {
+    const Unfit is_string{"is a string, which is stored without its quotes"};
+    const auto not_json =
+        is_json_type(type) ? std::optional(check_json(value).value_or(is_string)) : std::nullopt;
+    return {not_json ? ProblemCode::value_not_json : ProblemCode::value_not_text,
+            "'" + std::string(key) + "' has the content type " + std::string(type) +
+                ", but the value " + (not_json ? not_json->why : "is not valid UTF-8") +
+                "; correct the value, or state its content type"};
 }
 
 }  // namespace gavel::api

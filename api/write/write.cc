@@ -13,12 +13,23 @@
 namespace gavel::api {
 namespace {
 
+statemachine::Applied preview_in(const statemachine::Machine& state, const AuthContext& auth,
+                                 const statemachine::Command& command) {
+    if (auto denied = state.denial(identify(*state.access(), auth.credentials).caller, command))
+        return {.outcome = *std::move(denied)};
+    return state.look(command);
+}
+
 // Takes one command through the stages, in the order of the methods below. It is owned by the
 // callback of the stage that is in progress, and used only on the call's HTTP thread.
 class Write : public std::enable_shared_from_this<Write> {
 public:
     Write(CallPtr call, statemachine::Command&& command, Finish finish)
         : call_(std::move(call)), command_(std::move(command)), finish_(std::move(finish)) {}
+    Write(CallPtr call, statemachine::Command&& command, FinishPreview finish)
+        : call_(std::move(call)),
+          command_(std::move(command)),
+          finish_preview_(std::move(finish)) {}
 
     // Stage 1 keeps forbidden commands out of the log. It responds to a denial itself.
     void authorise() {
@@ -32,7 +43,7 @@ private:
 
     void on_authorised() {
         // No schema applies to a command without values, so it skips stage 2 and is never retried.
-        if (!stores_values(command_))
+        if (!stores_values(command_) && !finish_preview_)
             return submit_once(call_, std::move(command_), std::move(finish_));
         deadline_ = std::chrono::steady_clock::now() + call_->services.options.request_timeout;
         validate(ValidationAttempt::first);
@@ -49,6 +60,7 @@ private:
     // Stage 3 sees invalid commands too, because a retry must get the response of its first attempt
     // even if the schema has changed since.
     void deduplicate(const std::optional<Problem>& violation) {
+        if (finish_preview_) return violation ? respond(call_, *violation) : look();
         if (violation) return reject_unless_repeated(call_, command_, *violation, finish_);
         submit_once(call_, command_,
                     [self = shared_from_this()](const CallPtr&, const core::Executed& executed) {
@@ -57,18 +69,45 @@ private:
     }
 
     void on_executed(const core::Executed& executed) {
-        if (!std::holds_alternative<statemachine::SchemaChanged>(executed.outcome))
-            return finish_(call_, executed);
-        if (std::chrono::steady_clock::now() >= deadline_ || retries_ == schema_retries_max)
-            return respond(call_, to_problem(executed.outcome));
-        // This member has applied the command, so it now knows the schemas that rejected it.
-        ++retries_;
-        validate(ValidationAttempt::retry);
+        if (!retries_after(executed.outcome)) finish_(call_, executed);
+    }
+
+    // This is stage 3 of a dry run.
+    void look() {
+        if (core::level_needed_by(command_) > call_->services.gateway.level())
+            return respond_to_failure(call_, {core::Failure::Kind::needs_level});
+        auto options = read_options(*call_);
+        if (!options) return respond(call_, options.error());
+        options->large = true;
+        query(
+            call_, *options,
+            [self = shared_from_this()](const statemachine::Machine& state) {
+                return preview_in(state, self->call_->auth, self->command_);
+            },
+            [self = shared_from_this()](const CallPtr& back, const statemachine::Applied& applied,
+                                        std::uint64_t) {
+                if (const auto* denied = std::get_if<statemachine::Denied>(&applied.outcome))
+                    return deny_request(back, problem_of(*back, *denied));
+                if (!self->retries_after(applied.outcome)) self->finish_preview_(back, applied);
+            });
+    }
+
+    // Returns false unless the outcome says that the schemas have changed since stage 2.
+    bool retries_after(const statemachine::Outcome& outcome) {
+        if (!std::holds_alternative<statemachine::SchemaChanged>(outcome)) return false;
+        if (std::chrono::steady_clock::now() >= deadline_ || retries_++ == schema_retries_max) {
+            respond(call_, to_problem(outcome));
+        } else {
+            // This member has applied the command, so it now knows the schemas that rejected it.
+            validate(ValidationAttempt::retry);
+        }
+        return true;
     }
 
     CallPtr call_;
     statemachine::Command command_;
-    Finish finish_;
+    Finish finish_{};
+    FinishPreview finish_preview_{};  // Only a dry run has this.
     Deadline deadline_{};
     unsigned retries_ = 0;
 };
@@ -76,8 +115,11 @@ private:
 }  // namespace
 
 void execute(const CallPtr& call, statemachine::Command command, Finish finish) {
-    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
     record_fingerprint(*call, command);
+    std::make_shared<Write>(call, std::move(command), std::move(finish))->authorise();
+}
+
+void preview(const CallPtr& call, statemachine::Command command, FinishPreview finish) {
     std::make_shared<Write>(call, std::move(command), std::move(finish))->authorise();
 }
 

@@ -119,7 +119,7 @@ std::size_t Member::on_frame(Sockets::Id from, std::string_view bytes) {
     // The leader syncs its batch before it reads again, so one follower completes the majority.
     chosen_ = std::max(chosen_, frame.batch);
     if (number_ == 0) {
-        if (std::ranges::find(peers_, from) == peers_.end()) peers_.push_back(from);
+        if (!std::ranges::contains(peers_, from)) peers_.push_back(from);
         confirmed_ = std::max(confirmed_, frame.round);
         // On a slow disk, the time limit must not expire before the forwarded commands are chosen.
         if (!commands.empty()) forwarded_batch_ = executed_ + unexecuted_.size() + 1;

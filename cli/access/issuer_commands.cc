@@ -2,18 +2,16 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 
 #include "cli/access/access_call.h"
-#include "cli/access/rule_syntax.h"
-#include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/common/duration.h"
-#include "cli/common/text.h"
-#include "cli/files/saved_json.h"
+#include "cli/files/files.h"
+#include "cli/files/input.h"
+#include "cli/runner.h"
 #include "tls/pem.h"
 
 namespace gavel::cli {
@@ -25,163 +23,205 @@ struct IssuerOptions {
     std::string issuer{};
     std::string audience{};
     std::string keys_file{};
+    std::string keys_url{};
+    std::string ca_file{};
+    bool has_no_ca{};
     nlohmann::json rules = nlohmann::json::array();
     std::optional<std::chrono::milliseconds> token_ttl{};
-    bool now{};
+    RevocationOptions revocation{};
 
-    // Returns the fields that were given, except the keys.
+    // Returns the fields that were given, except those from files, as a JSON merge patch.
     nlohmann::json fields() const {
         auto given = nlohmann::json::object();
         if (!issuer.empty()) given["issuer"] = issuer;
         if (!audience.empty()) given["audience"] = audience;
+        // Without the present keys, the member fetches them again.
+        if (!keys_url.empty()) given.update({{"keys_url", keys_url}, {"keys", nullptr}});
+        if (!keys_file.empty()) given["keys_url"] = nullptr;
+        if (!keys_file.empty() || has_no_ca) given["keys_ca"] = nullptr;
         if (!rules.empty()) given["rules"] = rules;
         if (token_ttl) given["token_ttl"] = format_duration(*token_ttl);
         return given;
     }
 };
 
-Result<nlohmann::json, Complaint> read_key_set(const std::string& file) {
+nlohmann::json read_key_set(const std::string& file) {
     constexpr std::size_t key_set_bytes_max = 256U << 10U;
     // Copying and writing a document recurse, so its depth must be bounded.
     constexpr std::ptrdiff_t containers_max = 1'024;
-    const std::string expected = R"(--keys: expected a JWK Set such as {"keys": [...]}, but )" +
-                                 (file == "-" ? "standard input" : file);
-    Complaint complaint;
-    const auto bytes = read_input(file, complaint, key_set_bytes_max);
-    if (!bytes) return complaint;
-    if (tls::holds_pem(*bytes)) return Complaint{expected + " contains PEM data"};
-    const auto text = decode_saved_json(*bytes, file, complaint);
-    if (!text) return complaint;
-    if (std::ranges::count(*text, '[') + std::ranges::count(*text, '{') > containers_max)
-        return Complaint{expected + " has too many objects and arrays"};
-    const auto keys = parse_json(*text);
+    const std::string expected =
+        R"(--keys: expected a JWK Set such as {"keys": [...]}, but )" + input_name(file);
+    const std::string bytes = read_input(file, key_set_bytes_max);
+    if (tls::holds_pem(bytes)) throw CommandFailure(expected + " contains PEM data");
+    const std::string text = decode_saved_json(bytes, file);
+    if (std::ranges::count(text, '[') + std::ranges::count(text, '{') > containers_max)
+        throw CommandFailure(expected + " has too many objects and arrays");
+    auto keys = parse_json(text);
     if (keys.contains("jwks_uri"))
-        return Complaint{expected + " is a discovery document; download its jwks_uri instead"};
-    if (!keys.contains("keys")) return Complaint{expected + R"( has no field "keys")"};
-    return {boost::system::in_place_value, keys};
+        throw CommandFailure(expected +
+                             " is a discovery document; give its address with --keys-url");
+    if (!keys.contains("keys")) throw CommandFailure(expected + R"( has no field "keys")");
+    return keys;
 }
 
-int set_issuer(const Context& context, const IssuerOptions& options) {
-    const std::string target = access_target("issuers", options.name);
-    const std::string done = "set issuer " + options.name;
+std::string read_issuer_ca(const std::string& file) {
+    auto text = tls::pem_text_of(read_input(file));
+    if (!text) throw CommandFailure("--keys-ca: " + file + ' ' + text.error().what);
+    if (text->contains("PRIVATE KEY"))
+        throw CommandFailure("--keys-ca: " + file +
+                             " contains a private key; give only certificates");
+    return *std::move(text);
+}
+
+// Completes the settings of an issuer that does not exist.
+void complete_new_issuer(const IssuerOptions& options, nlohmann::json& issuer) {
+    if (options.issuer.empty() || options.audience.empty() || options.rules.empty()) {
+        throw CommandFailure("issuer-not-found: there is no issuer " + options.name +
+                                 "; check the name with gavel issuer ls, or create it with "
+                                 "--issuer, --audience and --rule",
+                             exit_not_found);
+    }
+    if (!options.keys_file.empty() || !options.keys_url.empty()) return;
+    // This is the address that OpenID Connect Discovery defines.
+    issuer["keys_url"] = options.issuer + (options.issuer.ends_with('/') ? "" : "/") +
+                         ".well-known/openid-configuration";
+}
+
+void print_issuer_change(const Context& context, const nlohmann::json& response,
+                         const std::string& done) {
+    for (const auto& ignored : texts_in(response, "ignored_keys"))
+        context.say("ignored: " + ignored, Tone::warning);
+    print_access_change(context, response, done);
+}
+
+void set_issuer(const Context& context, const IssuerOptions& options) {
+    // The member may have to download two documents first.
+    Call put{.method = "PUT",
+             .target = access_target("issuers", options.name),
+             .needs_key = true,
+             .attempt_limit = std::chrono::seconds(15)};
     if (!options.file.empty()) {
-        Complaint complaint;
-        const auto body = read_saved_json(options.file, complaint);
-        if (!body) return context.fail(complaint.text);
-        return send_change(
-            context, {.method = "PUT", .target = target, .body = *body, .needs_key = true}, done);
+        put.body = read_saved_json(options.file);
+        return print_issuer_change(context, request(context, put), "set issuer " + options.name);
     }
     nlohmann::json patch = options.fields();
-    if (const auto failure = check_utf8(patch)) return context.fail(*failure);
-    if (!options.keys_file.empty()) {
-        const auto keys = read_key_set(options.keys_file);
-        if (!keys) return context.fail(keys.error().text);
-        patch["keys"] = *keys;
-    }
-    Client client(context.endpoints);
-    const auto updated = update_document(client, target, "issuer-not-found", patch);
-    return updated ? print_access_change(context, updated->response, done)
-                   : fail_access_call(context, updated.error());
+    if (!options.ca_file.empty()) patch["keys_ca"] = read_issuer_ca(options.ca_file);
+    check_utf8(patch);
+    if (!options.keys_file.empty()) patch["keys"] = read_key_set(options.keys_file);
+    const auto edit = [&](nlohmann::json& issuer, bool is_new) {
+        issuer.merge_patch(patch);
+        if (is_new) complete_new_issuer(options, issuer);
+    };
+    const auto response = edit_document(context, put, "issuer-not-found", edit);
+    print_issuer_change(
+        context, response,
+        (flag_in(response, "created") ? "created issuer " : "updated issuer ") + options.name);
 }
 
-int list_issuers(const Context& context) {
-    const Column keys{"KEYS", [](const nlohmann::json& issuer) {
-                          const auto set = issuer.value("keys", nlohmann::json::object());
-                          return std::to_string(set.contains("keys") ? set.at("keys").size() : 0);
-                      }};
-    const Column rules{"RULES", [](const nlohmann::json& issuer) {
-                           std::vector<std::string> texts;
-                           for (const auto& rule : issuer.value("rules", nlohmann::json::array()))
-                               texts.push_back(claim_rule_text(rule));
-                           return join_list(texts, "; ");
-                       }};
-    return list_table(
-        context, "/v1/access/issuers?", "issuers",
-        {column("NAME", "name"), column("ISSUER", "issuer"), column("AUDIENCE", "audience"), keys,
-         column("TOKEN TTL", "token_ttl"), rules},
-        "name");
+void list_issuers(const Context& context) {
+    const auto keys = [](const nlohmann::json& issuer) {
+        return std::to_string(array_in(object_in(issuer, "keys"), "keys").size());
+    };
+    const auto rules = [](const nlohmann::json& issuer) {
+        return join_list(texts_in(issuer, "rules", claim_rule_text), "; ");
+    };
+    list_documents(context, "issuers",
+                   {column("NAME", "name"),
+                    column("ISSUER", "issuer"),
+                    column("AUDIENCE", "audience"),
+                    {"KEYS", keys},
+                    column("TOKEN TTL", "token_ttl"),
+                    {"RULES", rules}});
 }
 
-CLI::Option* add_claim_rules(CLI::App& command, nlohmann::json& rules) {
-    const auto take = [&rules](const std::vector<std::string>& texts) {
-        for (const auto& text : texts) {
-            const auto rule = parse_claim_rule(text);
-            if (!rule) throw CLI::ValidationError("--rule", rule.error().text);
-            rules.push_back(*rule);
-        }
+CLI::Option* add_claim_rules(Command& command, nlohmann::json& rules) {
+    const auto take = [&rules](const std::string& text) {
+        const auto rule = parse_claim_rule(text);
+        if (!rule) throw CLI::ValidationError("--rule", rule.error().text);
+        rules.push_back(*rule);
     };
     return command
-        .add_option_function<std::vector<std::string>>(
+        .add_each(
             "--rule", take,
             "Rule that maps claims to an identity, as IDENTITY:CLAIM=PATTERN[,CLAIM=PATTERN...], "
             "replacing the current rules; repeatable")
-        ->type_name("RULE")
-        ->allow_extra_args(false);
+        ->type_name("RULE");
 }
 
-void add_issuer_set(CLI::App& group, Action& action) {
-    auto options = std::make_shared<IssuerOptions>();
-    auto* command = group.add_subcommand(
-        "set", "Create or update an issuer; settings that are not given stay unchanged");
-    command->footer(
-        "A new issuer needs --issuer, --audience and --keys. The first rule whose claims all\n"
-        "match applies. In a PATTERN, '*' matches any text. A CLAIM that starts with '/' is a\n"
-        "JSON Pointer to a nested claim. In an IDENTITY, ${CLAIM} stands for that claim's value.\n"
-        "New keys and additional rules keep the issued access tokens valid. Changing the\n"
-        "issuer, the audience or an existing rule revokes them.");
-    command->add_option("ISSUER", options->name, "Name for the issuer")->required();
-    auto* file = add_name(*command, "--file", options->file,
-                          "JSON file that replaces the whole issuer, or - for standard input")
-                     ->type_name("FILE");
-    add_name(*command, "--issuer", options->issuer, "Value that the iss claim must have")
+void add_issuer_set(Command& group) {
+    auto& command = group.add_command(
+        "set", "Create or update an issuer; settings that are not given stay unchanged",
+        {.examples = "gavel issuer set k8s --rule 'payments:sub=system:serviceaccount:payments:*'\n"
+                     "gavel issuer set k8s --rule 'team-${/kubernetes.io/namespace}'\n"
+                     "gavel issuer set k8s --keys new-jwks.json",
+         .footer =
+             "A new issuer needs --issuer, --audience and --rule. By default, the members find "
+             "its\n"
+             "keys by OpenID discovery and keep them current. The first rule whose claims all\n"
+             "match applies. In a PATTERN, '*' matches any text. A CLAIM that starts with '/' is "
+             "a\n"
+             "JSON Pointer to a nested claim. In an IDENTITY, ${CLAIM} stands for that claim's "
+             "value.\n"
+             "New keys and additional rules keep the issued access tokens valid. Changing the\n"
+             "issuer, the audience or an existing rule revokes them."});
+    auto& options = command.runs(set_issuer);
+    command.add_argument("ISSUER", options.name, "Name for the issuer");
+    auto* file = command.add_file("--file", options.file,
+                                  "JSON file with the issuer, or - for standard input");
+    command.add_name("--issuer", options.issuer, "Value that the iss claim must have")
         ->type_name("URL")
         ->excludes(file);
-    add_name(*command, "--audience", options->audience, "Value that the aud claim must include")
+    command.add_name("--audience", options.audience, "Value that the aud claim must include")
         ->excludes(file);
-    add_name(*command, "--keys", options->keys_file,
-             "JWK Set with the public keys, replacing the current keys, or - for standard input")
-        ->type_name("FILE")
+    auto* keys =
+        command
+            .add_file("--keys", options.keys_file,
+                      "JWK Set with fixed public keys, or - for standard input; the members "
+                      "then fetch no keys")
+            ->excludes(file);
+    command
+        .add_name("--keys-url", options.keys_url,
+                  "HTTPS address of the JWK Set or of the OpenID discovery document")
+        ->type_name("URL")
+        ->excludes(file, keys);
+    auto* ca =
+        command
+            .add_file("--keys-ca", options.ca_file,
+                      "CA certificates to trust when fetching the keys (default: the system's)")
+            ->excludes(file, keys);
+    command.add_flag("--no-keys-ca", options.has_no_ca, "Trust the system's CAs again")
+        ->excludes(file, ca);
+    add_claim_rules(command, options.rules)->excludes(file);
+    command
+        .add_duration("--token-ttl", options.token_ttl,
+                      "Lifetime of the access tokens (default: 15m)", std::chrono::seconds(1),
+                      std::chrono::hours(24))
         ->excludes(file);
-    add_claim_rules(*command, options->rules)->excludes(file);
-    add_duration(*command, "--token-ttl", options->token_ttl,
-                 "Lifetime of the access tokens (default: 15m)", std::chrono::seconds(1),
-                 std::chrono::hours(24))
-        ->excludes(file);
-    command->callback([&action, options] {
-        if (options->file.empty() && options->keys_file.empty() && options->fields().empty())
-            throw CLI::RequiredError("--issuer, --audience, --keys, --rule, --token-ttl or --file");
-        action = [options](Context& context) { return set_issuer(context, *options); };
+    command.require_given("a setting such as --rule or --file", [&options] {
+        return !options.file.empty() || !options.ca_file.empty() || !options.fields().empty();
     });
 }
 
 }  // namespace
 
-void add_issuer_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("issuer", "Manage the issuers whose JWTs can sign in");
-    group->require_subcommand(1);
-    group->add_subcommand("ls", "List issuers")->callback([&action] { action = list_issuers; });
-    auto options = std::make_shared<IssuerOptions>();
-    auto* get = group->add_subcommand("get", "Print an issuer as JSON");
-    get->add_option("ISSUER", options->name, "Name of the issuer")->required();
-    get->callback([&action, options] {
-        action = [options](Context& context) {
-            return show_document(context, access_target("issuers", options->name));
-        };
-    });
-    add_issuer_set(*group, action);
-    auto* rm = group->add_subcommand("rm", "Remove an issuer and revoke its access tokens");
-    rm->add_option("ISSUER", options->name, "Name of the issuer")->required();
-    rm->add_flag("--now", options->now,
-                 "Also close all sessions of the identities that have such tokens");
-    rm->callback([&action, options] {
-        action = [options](Context& context) {
-            return send_change(context,
-                               {.method = "DELETE",
-                                .target = access_target("issuers", options->name, options->now),
-                                .needs_key = true},
-                               "removed issuer " + options->name);
-        };
-    });
+void add_issuer_commands(Command& app) {
+    auto& group =
+        app.add_command("issuer", "Manage the issuers whose JWTs can sign in",
+                        {.group = HelpGroup::security,
+                         .examples = "gavel issuer set ci --issuer https://ci.example.com "
+                                     "--audience gavel --rule 'ci:sub=job'\n"
+                                     "gavel issuer set ci --rule 'deployer:sub=repo:acme/shop:*'\n"
+                                     "gavel --jwt-file job.jwt access status"});
+    group.add_command("ls", "List issuers").runs(list_issuers);
+    auto& get = group.add_command("get", "Print an issuer as JSON");
+    get.add_argument("ISSUER", get.runs(show_document, "issuers"), "Name of the issuer");
+    add_issuer_set(group);
+    auto& rm = group.add_command("rm", "Remove an issuer and revoke its access tokens");
+    auto& options = rm.runs(remove_document, "issuers", "issuer");
+    rm.add_argument("ISSUER", options.name, "Name of the issuer");
+    add_revocation_options(rm, options,
+                           "Also end all sessions of the identities that have such tokens, and "
+                           "wait until their locks have passed on");
 }
 
 }  // namespace gavel::cli

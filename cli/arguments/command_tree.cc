@@ -1,24 +1,16 @@
 #include "cli/arguments/command_tree.h"
 
+#include <absl/strings/str_split.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
 #include "base/text_format.h"
+#include "cli/arguments/command.h"
 
 namespace gavel::cli {
 
 namespace {
-
-std::vector<std::string> split_choices(const std::string& type) {
-    std::vector<std::string> choices;
-    if (type.find('|') == std::string::npos) return choices;
-    for (std::size_t from = 0; from <= type.size();) {
-        const auto bar = std::min(type.find('|', from), type.size());
-        choices.push_back(type.substr(from, bar - from));
-        from = bar + 1;
-    }
-    return choices;
-}
 
 // CLI11 joins a type and the descriptions of its checks with ':'; people need the type.
 std::string type_of(const CLI::Option& option) {
@@ -34,7 +26,8 @@ std::vector<std::string> choices_of(const CLI::Option& option) {
         type = type.substr(brace + 2, type.size() - brace - 3);
         std::ranges::replace(type, ',', '|');
     }
-    return split_choices(type);
+    if (type.find('|') == std::string::npos) return {};
+    return absl::StrSplit(type, '|');
 }
 
 Parameter parameter_of(const CLI::Option& option) {
@@ -53,18 +46,10 @@ Parameter parameter_of(const CLI::Option& option) {
     return parameter;
 }
 
-CommandNode describe_under(const CLI::App& app, const std::string& path) {
-    CommandNode node{.path = path, .help = app.get_description(), .footer = app.get_footer()};
-    for (const auto* option : app.get_options()) {
-        Parameter parameter = parameter_of(*option);
-        auto& list = parameter.is_positional() ? node.arguments : node.options;
-        list.push_back(std::move(parameter));
-    }
-    for (const auto* command : app.get_subcommands([](const CLI::App*) { return true; })) {
-        node.commands.push_back(
-            describe_under(*command, (path.empty() ? "" : path + " ") + command->get_name()));
-    }
-    return node;
+std::string path_of(const CLI::App& app) {
+    if (app.get_parent() == nullptr) return "";
+    const std::string above = path_of(*app.get_parent());
+    return (above.empty() ? "" : above + " ") + app.get_name();
 }
 
 std::string synopsis_with(const CommandNode& command, bool all_options) {
@@ -81,7 +66,7 @@ std::string synopsis_with(const CommandNode& command, bool all_options) {
         text += option.required ? " " + shown : " [" + shown + "]" + (option.repeatable ? "…" : "");
     }
     if (!all_options) text += " [OPTIONS]";
-    const std::string mark(command.command_mark());
+    const std::string mark(command.details.child_mark);
     if (mark == "--") text += " -- COMMAND [ARGUMENT…]";
     if (mark == "--exec") text += " [--exec COMMAND [ARGUMENT…]]";
     return text;
@@ -99,11 +84,20 @@ const CommandNode* CommandNode::find(std::string_view word) const {
     return found == commands.end() ? nullptr : &*found;
 }
 
-std::string_view CommandNode::command_mark() const {
-    return path == "lock" || path == "restart" ? "--" : path == "watch" ? "--exec" : "";
+CommandNode describe_commands(const CLI::App& app) {
+    CommandNode node{
+        .path = path_of(app), .help = app.get_description(), .details = as_command(app).details()};
+    for (const auto* option : app.get_options()) {
+        if (option->get_group().empty()) continue;  // CLI11 hides options this way.
+        Parameter parameter = parameter_of(*option);
+        auto& list = parameter.is_positional() ? node.arguments : node.options;
+        list.push_back(std::move(parameter));
+    }
+    for (const auto* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+        node.commands.push_back(describe_commands(*command));
+    }
+    return node;
 }
-
-CommandNode describe_commands(const CLI::App& app) { return describe_under(app, ""); }
 
 std::string Parameter::term() const {
     if (is_positional()) return value;

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/arguments/command_details.h"
+
 namespace CLI {
 class App;
 }
@@ -29,15 +31,13 @@ struct Parameter {
 struct CommandNode {
     std::string path{};  // "", "lock", "session new".
     std::string help{};
-    std::string footer{};
+    CommandDetails details{};
     std::vector<Parameter> options{};
     std::vector<Parameter> arguments{};
     std::vector<CommandNode> commands{};
 
     std::string name() const;  // The last word of the path; "gavel" of the whole.
     const CommandNode* find(std::string_view word) const;
-    // Whether it runs a command of the user's, and behind which mark that stands.
-    std::string_view command_mark() const;
 };
 
 CommandNode describe_commands(const CLI::App& app);

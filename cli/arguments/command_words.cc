@@ -1,5 +1,5 @@
 #include "cli/arguments/command_words.h"
-#include "cli/arguments/hints.h"
+#include "cli/arguments/help.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -7,6 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/arguments/command.h"
+#include "cli/command_failure.h"
 #include "cli/common/text.h"
 
 namespace gavel::cli {
@@ -67,25 +69,27 @@ std::size_t find_word(const CLI::App& command, const Words& words, std::size_t f
 }
 
 bool has_word(const Words& words, std::string_view word) {
-    return std::ranges::find(words, word) != words.end();
+    return std::ranges::contains(words, word);
 }
 
-Complaint no_such_command(const CLI::App& group, const std::string& path, const std::string& word) {
+CommandFailure no_such_command(const CLI::App& group, const std::string& path,
+                               const std::string& word) {
     Words names;
     for (const CLI::App* command : commands_of(group)) names.push_back(command->get_name());
     for (const auto& [alias, name] : aliases) {
         if (has_word(names, name)) names.emplace_back(alias);
     }
     const std::string suggestion = nearest(word, names);
-    return {"unknown command '" + path + word + "'" +
-            (suggestion.empty()
-                 ? "; see gavel " + path + "--help"
-                 : "; did you mean '" + path + find_command(group, suggestion)->get_name() + "'?")};
+    return CommandFailure(
+        "unknown command '" + path + word + "'" +
+        (suggestion.empty()
+             ? "; see gavel " + path + "--help"
+             : "; did you mean '" + path + find_command(group, suggestion)->get_name() + "'?"));
 }
 
 // The word at `at` is not a command of gavel, but it may be one of another tool.
-Result<CommandWords, Complaint> read_foreign_command(const CLI::App& app, const Words& words,
-                                                     std::size_t at, bool wants_help) {
+CommandWords read_foreign_command(const CLI::App& app, const Words& words, std::size_t at,
+                                  bool wants_help) {
     const std::string& word = words[at];
     const std::size_t after = find_word(app, words, at + 1);
     const std::string next = after < words.size() ? words[after] : "";
@@ -94,8 +98,8 @@ Result<CommandWords, Complaint> read_foreign_command(const CLI::App& app, const 
         return CommandWords{.is_incomplete = !is_help, .asks_for_restore = true};
     }
     const std::string hint(hint_for_command(word, next));
-    if (hint.empty()) return no_such_command(app, "", word);
-    return Complaint{"unknown command '" + word + "'; " + hint};
+    if (hint.empty()) throw no_such_command(app, "", word);
+    throw CommandFailure("unknown command '" + word + "'; " + hint);
 }
 
 CommandWords split_words_at(Words words, std::size_t end_of_own, std::size_t begin_of_command) {
@@ -107,16 +111,15 @@ CommandWords split_words_at(Words words, std::size_t end_of_own, std::size_t beg
 }
 
 // `from` is the index of the first word after the command's name.
-Result<CommandWords, Complaint> split_child_command(const CLI::App& command, Words words,
-                                                    std::size_t from) {
+CommandWords split_child_command(const CLI::App& command, Words words, std::size_t from) {
     const std::string& name = command.get_name();
-    const bool is_top_level = command.get_parent()->get_parent() == nullptr;
-    if (!is_top_level || (name != "lock" && name != "restart" && name != "watch"))
-        return CommandWords{.own = std::move(words)};
-    const auto separator = std::ranges::find(words, name == "watch" ? "--exec" : "--");
+    const std::string_view mark = as_command(command).details().child_mark;
+    if (mark.empty()) return CommandWords{.own = std::move(words)};
+    const auto separator = std::ranges::find(words, mark);
     if (separator != words.end()) {
         const auto at = static_cast<std::size_t>(separator - words.begin());
-        CommandWords cut = split_words_at(std::move(words), at, at + 1);
+        const bool has_dashes = mark != "--" && at + 1 < words.size() && words[at + 1] == "--";
+        CommandWords cut = split_words_at(std::move(words), at, at + (has_dashes ? 2 : 1));
         cut.empty_command = cut.command.empty();
         return cut;
     }
@@ -124,8 +127,8 @@ Result<CommandWords, Complaint> split_child_command(const CLI::App& command, Wor
     if (name != "lock" || lock == words.size()) return CommandWords{.own = std::move(words)};
     // `gavel lock release deploy` must not run a program called deploy.
     if (find_command(*find_command(*command.get_parent(), "locks"), words[lock]) != nullptr) {
-        return Complaint{"did you mean 'locks " + words[lock] +
-                         "'? To use a lock with this name, put '--' before the command"};
+        throw CommandFailure("did you mean 'locks " + words[lock] +
+                             "'? To use a lock with this name, put '--' before the command");
     }
     const std::size_t child = find_word(command, words, lock + 1);
     return split_words_at(std::move(words), child, child);
@@ -133,7 +136,7 @@ Result<CommandWords, Complaint> split_child_command(const CLI::App& command, Wor
 
 }  // namespace
 
-Result<CommandWords, Complaint> read_command_words(const CLI::App& app, Words words) {
+CommandWords read_command_words(const CLI::App& app, Words words) {
     const CLI::App* command = &app;
     std::string path;
     Words names;
@@ -161,7 +164,7 @@ Result<CommandWords, Complaint> read_command_words(const CLI::App& app, Words wo
         const CLI::App* next = find_command(*command, words[at]);
         if (next == nullptr && command == &app)
             return read_foreign_command(app, words, at, wants_help);
-        if (next == nullptr) return no_such_command(*command, path, words[at]);
+        if (next == nullptr) throw no_such_command(*command, path, words[at]);
         command = next;
         words[at++] = command->get_name();
         path += command->get_name() + ' ';

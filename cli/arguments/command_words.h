@@ -3,9 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
-#include "cli/common/complaint.h"
-
 namespace CLI {
 class App;
 }
@@ -27,7 +24,6 @@ struct CommandWords {
 // Resolves aliases, `help` and `--version`, and splits off the child's command. That command
 // follows the first "--" for `lock` and `restart`, and the first "--exec" for `watch`. Without
 // "--", the command of `lock` starts at the first word after the lock's name that is not an option.
-Result<CommandWords, Complaint> read_command_words(const CLI::App& app,
-                                                   std::vector<std::string> words);
+CommandWords read_command_words(const CLI::App& app, std::vector<std::string> words);
 
 }  // namespace gavel::cli

@@ -34,7 +34,8 @@ public:
             take_value(*std::exchange(value_of_, nullptr), word);
             return true;
         }
-        if (!command_->command_mark().empty() && word == command_->command_mark()) return false;
+        if (!command_->details.child_mark.empty() && word == command_->details.child_mark)
+            return false;
         if (!only_arguments_ && word == "--") {
             only_arguments_ = true;
         } else if (!only_arguments_ && word.size() > 1 && word.front() == '-') {
@@ -88,11 +89,9 @@ private:
                 target_.endpoints.push_back(std::move(entry));
         }
         if (option.flags.back() == "--cluster") target_.cluster = value;
-        if (option.flags.back() == "--ca") target_.tls.authorities = value;
-        if (option.flags.back() == "--cert") target_.tls.certificate = value;
-        if (option.flags.back() == "--cert-key") target_.tls.key = value;
-        if (option.flags.back() == "--token-file") target_.tls.token = value;
-        if (option.flags.back() == "--jwt-file") target_.tls.jwt = value;
+        for (const auto& [name, file] : tls_file_names) {
+            if (option.flags.back() == std::string("--") + name) target_.tls.*file = value;
+        }
     }
 
     const Parameter* argument() const {
@@ -119,7 +118,7 @@ private:
                 if (seen.insert(flag).second) completion.candidates.push_back({flag, option.help});
             }
         }
-        if (command_->command_mark() == "--exec") {
+        if (command_->details.child_mark == "--exec") {
             completion.candidates.push_back({"--exec", "Run this command for each change"});
         }
     }
@@ -165,7 +164,7 @@ Kind source_of(const CommandNode& command, const Parameter& parameter) {
     if (value == "MEMBER" || value == "MEMBERS" || flag == "--member") return Kind::members;
     if (value == "LOCK" || flag == "--lock" || flag == "--locks") return Kind::locks;
     if (of_locks && flag.empty() && (value == "NAME" || value == "PREFIX")) return Kind::locks;
-    const bool keys = value == "KEY" || value == "PREFIX" || value == "KEY|PREFIX";
+    const bool keys = value == "KEY" || value == "PREFIX" || value == "KEY|TREE/";
     if (keys || flag == "--key") return Kind::keys;
     return Kind::nothing;
 }

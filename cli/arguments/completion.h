@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cli/arguments/command_tree.h"
-#include "cli/client/target.h"
+#include "cli/client/destination.h"
 
 namespace gavel::cli {
 

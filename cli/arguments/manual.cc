@@ -1,11 +1,10 @@
 #include "cli/arguments/manual.h"
-#include "cli/arguments/help.h"
 
-#include <algorithm>
 #include <array>
 #include <fstream>
 
 #include "base/manual_page.h"
+#include "cli/common/text.h"
 #include "cli/exit_code.h"
 
 namespace gavel::cli {
@@ -47,6 +46,13 @@ constexpr std::array environment{
     Entry{"GAVEL_CLUSTER",
           "Named cluster from config.toml, used unless --endpoint or --cluster is given. It cannot "
           "be combined with GAVEL_ENDPOINTS."},
+    Entry{"GAVEL_CLUSTER_FINGERPRINT",
+          "Fingerprint of the only cluster to use, as in the Gavel-Cluster response header. By "
+          "default, it is the one that gavel login saved, or else that of the first response."},
+    Entry{"GAVEL_DISCOVER", "The value false has the effect of --no-discover."},
+    Entry{"GAVEL_DISCOVERY_FILE",
+          "File with the members' advertised addresses, which gavel lock and gavel watch --exec "
+          "provide to the command that they run."},
     Entry{"XDG_CONFIG_HOME, HOME",
           "Named clusters are read from $XDG_CONFIG_HOME/gavel/config.toml, or else from "
           "$HOME/.config/gavel/config.toml."},
@@ -60,6 +66,12 @@ constexpr std::array environment{
     Entry{"GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN",
           "The lock and fencing token that --guard uses. gavel lock sets them for the command that "
           "it runs."},
+    Entry{"GAVEL_SESSION",
+          "The caller's own session, which gavel session end and gavel locks release end without "
+          "waiting. gavel lock sets it for the command that it runs."},
+    Entry{"GAVEL_ENCLOSING_SESSIONS",
+          "Comma-separated sessions of all enclosing gavel lock commands. A lock that would wait "
+          "for one of them fails with deadlock."},
     Entry{"GAVEL_AUTHOR",
           "Default for --author. If neither is set, the user name and host name are recorded. The "
           "cluster does not verify the author."},
@@ -72,63 +84,8 @@ constexpr std::array environment{
     Entry{"TMPDIR", "Directory for the temporary file of gavel edit."},
 };
 
-// What more there is to say of a command than its options do.
-constexpr std::array notes{
-    Entry{"lock",
-          "Creates a session, waits in the lock's queue and runs the command, then releases the "
-          "lock and ends the session. Keep-alives are sent every third of the TTL. If none is "
-          "confirmed for half of the TTL, gavel prints a warning. The command receives SIGTERM at "
-          "three quarters of the TTL and SIGKILL at nine tenths, so that it has exited before "
-          "another client can acquire the lock. To rule out concurrent writes completely, the "
-          "protected resource must check the fencing token."},
-    Entry{"restart",
-          "Acquires the lock gavel/restart through the given endpoint, waits until all other "
-          "voters are connected and have this member's state, runs the command, and holds the lock "
-          "until the member is ready again. A single-member cluster restarts immediately. If a "
-          "member does not come back in time, the waiting members cancel their restarts. "
-          "gaveld-restart(8) uses this command."},
-    Entry{"watch",
-          "If the connection breaks, the watch resumes at the next endpoint without repeating or "
-          "skipping events. With --exec, gavel runs a command for each change instead of printing "
-          "it. The commands run one at a time, and the watch stops if one fails."},
-    Entry{"txn",
-          "If all conditions in \"if\" are true, the operations in \"then\" run; otherwise those "
-          "in \"else\" run. The operations are applied atomically at one revision. The exit code "
-          "is 0 for \"then\" and 1 for \"else\"."},
-    Entry{"edit",
-          "Copies the value to a private temporary file, starts the editor, and stores the result "
-          "only if the key has not been modified in the meantime. If the write fails, gavel keeps "
-          "the file and prints its name. A value with a JSON content type must be valid JSON."},
-    Entry{"doctor",
-          "Queries every endpoint and every member that the endpoints list. Each finding has a "
-          "level, a description and advice. Warnings and notes do not count as problems."},
-    Entry{"backup",
-          "Downloads a consistent copy of the whole state from one member. The file gets its final "
-          "name only after its digest has been verified."},
-    Entry{"cert",
-          "Works on local files and does not contact a cluster. Members and clients have separate "
-          "CAs, so a client certificate cannot be used as a member certificate. The files are "
-          "readable only by their owner, and private keys are never overwritten."},
-    Entry{"playground",
-          "Runs in the foreground and uses the gaveld in the same directory as gavel, or else the "
-          "one on PATH. All data is deleted on exit."},
-};
-
-std::string_view note_on(std::string_view path) {
-    const auto* found =
-        std::find_if(notes.begin(), notes.end(), [&](const Entry& e) { return e.term == path; });
-    return found == notes.end() ? "" : found->text;
-}
-
 std::string sentence(std::string text) {
     if (!text.empty() && text.back() != '.') text += '.';
-    return text;
-}
-
-std::string lower_first(std::string text) {
-    if (!text.empty() && text[0] >= 'A' && text[0] <= 'Z') {
-        text[0] = static_cast<char>(text[0] - 'A' + 'a');
-    }
     return text;
 }
 
@@ -136,7 +93,7 @@ ManualPage begin_page(const std::string& name, const std::string& summary) {
     return ManualPage({.name = name,
                        .date = GAVEL_DATE,
                        .version = "gavel " GAVEL_VERSION,
-                       .summary = lower_first(summary)});
+                       .summary = lower(summary.substr(0, 1)) + summary.substr(1)});
 }
 
 void write_parameters(ManualPage& page, const CommandNode& command, bool with_help) {
@@ -145,11 +102,8 @@ void write_parameters(ManualPage& page, const CommandNode& command, bool with_he
             const bool is_help = !parameter.flags.empty() && parameter.flags.back() == "--help";
             if (is_help && !with_help) continue;
             std::string text = sentence(parameter.help);
-            if (parameter.is_positional() && !parameter.choices.empty()) {
-                text += " One of:";
-                for (const auto& choice : parameter.choices) text += " " + choice;
-                text += ".";
-            }
+            if (parameter.is_positional() && !parameter.choices.empty())
+                text += " One of: " + join_list(parameter.choices, " ") + '.';
             page.item(parameter.term(), text);
         }
     }
@@ -157,10 +111,10 @@ void write_parameters(ManualPage& page, const CommandNode& command, bool with_he
 
 void write_command(ManualPage& page, const CommandNode& command) {
     page.paragraph(sentence(command.help));
-    if (const auto note = note_on(command.path); !note.empty()) page.paragraph(note);
-    if (!command.footer.empty()) page.lines(command.footer);
+    if (!command.details.manual.empty()) page.paragraph(command.details.manual);
+    if (!command.details.footer.empty()) page.lines(command.details.footer);
     write_parameters(page, command, false);
-    if (const auto examples = examples_of(command.path); !examples.empty()) {
+    if (const auto examples = command.details.examples; !examples.empty()) {
         page.paragraph("Examples:");
         page.lines(examples);
     }
@@ -208,7 +162,7 @@ NamedPage page_on_all(const CommandNode& tree) {
         "These options apply to every command and can be given before or after its name.");
     write_parameters(page, tree, true);
     page.section("EXAMPLES");
-    page.lines(examples_of(tree.path));
+    page.lines(tree.details.examples);
     page.section("EXIT STATUS");
     for (const auto& [code, text] : exit_codes) page.item(code, text);
     page.section("ENVIRONMENT");

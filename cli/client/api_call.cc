@@ -7,7 +7,7 @@
 
 #include "base/hex.h"
 #include "base/utf8.h"
-#include "cli/client/endpoint.h"
+#include "cli/command_failure.h"
 #include "cli/common/json.h"
 
 namespace gavel::cli {
@@ -26,18 +26,16 @@ Result<nlohmann::json, Failure> call_json(Client& client, const Call& call) {
     return Result<nlohmann::json, Failure>(boost::system::in_place_value, std::move(document));
 }
 
-std::optional<Failure> check_utf8(const nlohmann::json& body) {
-    const auto check = [](const std::string& text) -> std::optional<Failure> {
-        if (valid_utf8(text)) return std::nullopt;
-        return Failure{.code = "bad-text", .detail = "'" + text + "' is not valid UTF-8"};
-    };
-    if (body.is_string()) return check(body.get<std::string>());
-    if (!body.is_structured()) return std::nullopt;
-    for (const auto& item : body.items()) {
-        if (auto failure = check(item.key())) return failure;
-        if (auto failure = check_utf8(item.value())) return failure;
+void check_utf8(const nlohmann::json& body) {
+    if (body.is_structured()) {
+        for (const auto& item : body.items()) {
+            check_utf8(item.key());
+            check_utf8(item.value());
+        }
+    } else if (body.is_string() && !valid_utf8(body.get<std::string>())) {
+        throw CommandFailure("bad-text: '" + body.get<std::string>() + "' is not valid UTF-8",
+                             exit_invalid);
     }
-    return std::nullopt;
 }
 
 std::optional<Failure> fetch_pages(Client& client, const std::string& target,

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
@@ -16,7 +15,7 @@ namespace gavel::cli {
 Result<nlohmann::json, Failure> call_json(Client& client, const Call& call);
 
 // JSON can hold only UTF-8, and a name whose bytes were replaced would be another name.
-std::optional<Failure> check_utf8(const nlohmann::json& body);
+void check_utf8(const nlohmann::json& body);
 
 // All pages of a list, or as many as have `at_most` elements: the elements of `member` of each, in
 // one array. `target` has a query.

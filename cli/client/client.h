@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,9 +12,9 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cli/client/credentials.h"
 #include "cli/client/endpoint.h"
 #include "cli/client/failure.h"
-#include "cli/client/sign_in_cache.h"
 #include "cli/client/write_sequence.h"
 #include "net/http_client.h"
 
@@ -48,10 +49,13 @@ struct Call {
 };
 
 // The cluster as one server: any endpoint answers any call, so the next one is tried when one does
-// not. Remembers the endpoint that answered last. Used by one thread.
+// not. Remembers the endpoint that answered last. If the endpoints have a ClusterView, it stays
+// with that cluster, and falls back to the addresses that it advertises. Used by one thread.
 class Client {
 public:
     explicit Client(std::vector<Endpoint> endpoints, int interrupt_fd = -1);
+    // Returns a client for exactly this server, whichever cluster it belongs to.
+    static Client of_member(Endpoint endpoint, int interrupt_fd = -1);
 
     // Repeats until there is an answer that a repeat cannot better, the patience is used up, or
     // nobody listens at any endpoint. Gives the failure that says most.
@@ -65,14 +69,18 @@ public:
     Result<HttpResponse, Failure> stream(const Call& call,
                                          const std::function<bool(std::string_view)>& on_piece);
 
-    // Leaves the present endpoint, whatever it answered.
+    // Signs in again if that is due, although there is no call to make.
+    void renew_sign_in();
+
+    // Leaves the present endpoint, whatever it answered, for the one that was left longest ago.
     void use_next_endpoint();
     void use_previous_endpoint();
 
     // Waits, but no longer than until the interrupt. False when that came.
     bool pause(std::chrono::milliseconds duration) const;
 
-    const std::vector<Endpoint>& endpoints() const { return endpoints_; }
+    // Returns how many failed attempts it takes at most until every endpoint has been tried.
+    std::size_t round_length() const { return 2 * endpoints_.size() - configured_.size(); }
     const Endpoint& present() const { return endpoints_[present_]; }
 
 private:
@@ -84,19 +92,28 @@ private:
     // The outer failure says that the request was not executed for lack of an access token.
     Result<Result<HttpResponse, net::HttpFailure>, Failure> send_with_token(
         const Call& call, const net::HttpRequest& request, const Send& send);
+    // Sends one request, and keeps the ClusterView current.
+    Result<HttpResponse, net::HttpFailure> exchange(net::HttpRequest request, const Send& send);
+    Result<HttpResponse, net::HttpFailure> exchange(const net::HttpRequest& request);
+    // An advertised address may lead to another server here, which must not get any credentials.
+    std::optional<Failure> verify_present(const Call& call);
     // Returns an empty token if the call needs none. It signs in if that is due.
     Result<SignInCache::Token, Failure> access_token(const Call& call);
     std::optional<Failure> sign_in(SignInCache& cache, const std::string& jwt, const Call& call);
-    void look_up_all(net::HttpRequest& request) const;
+    net::HttpRequest request_for(const Call& call, const std::string& request_id) const;
     Result<HttpResponse, Failure> judge(Result<HttpResponse, net::HttpFailure> answer,
                                         const std::string& request_id);
 
-    std::vector<Endpoint> endpoints_;
+    std::vector<Endpoint> configured_;
+    std::vector<Endpoint> endpoints_;  // The discovered ones follow the configured ones.
     int interrupt_fd_;
     net::HttpClient http_;
     WriteSequence sequence_;
     std::size_t present_ = 0;
-    std::set<std::size_t> foreign_{};  // Endpoints whose last answer was another server's refusal.
+    bool is_present_verified_ = false;
+    std::size_t moves_ = 0;
+    std::map<std::string, std::size_t> left_at_{};  // Maps a URL to the last move away from it.
+    std::set<std::string> foreign_{};  // The last response at these URLs was another server's.
 };
 
 }  // namespace gavel::cli

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
+#include "base/address.h"
 #include "cli/common/text.h"
-#include "net/local_socket.h"
+#include "net/sockets.h"
 
 namespace gavel::cli {
 
@@ -32,7 +33,8 @@ Result<Endpoint, Complaint> parse_socket(std::string_view text) {
 }  // namespace
 
 std::string Endpoint::authority() const {
-    return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port;
+    const std::string text = to_string(Address{host, 0});
+    return text.substr(0, text.rfind(':') + 1) + port;
 }
 
 std::string Endpoint::url() const {
@@ -66,7 +68,9 @@ Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure
     if (rest.starts_with('[')) {
         const auto close = rest.find(']');
         if (close == std::string_view::npos) return complaint;
-        endpoint.host = rest.substr(1, close - 1);
+        const auto address = parse_address(std::string(rest.substr(0, close + 1)) + ":1");
+        if (!address) return complaint;
+        endpoint.host = address->host;
         after_host = rest.substr(close + 1);
     } else {
         const auto colon = std::min(rest.find(':'), rest.size());
@@ -92,21 +96,6 @@ std::vector<std::string> split_endpoints(std::string_view list) {
     std::vector<std::string> entries = split_list(list);
     std::erase_if(entries, [](const std::string& entry) { return entry.empty(); });
     return entries;
-}
-
-Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,
-                                                          std::string_view environment,
-                                                          bool is_secure) {
-    std::vector<std::string> texts = flags.empty() ? split_endpoints(environment) : flags;
-    if (texts.empty()) texts.emplace_back(default_endpoint.substr(default_endpoint.rfind('/') + 1));
-
-    std::vector<Endpoint> endpoints;
-    for (const auto& text : texts) {
-        auto endpoint = parse_endpoint(text, is_secure);
-        if (!endpoint) return endpoint.error();
-        endpoints.push_back(*std::move(endpoint));
-    }
-    return endpoints;
 }
 
 }  // namespace gavel::cli

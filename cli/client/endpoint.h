@@ -11,6 +11,7 @@
 
 namespace gavel::cli {
 
+class ClusterView;
 class Credentials;
 
 // Where one member listens for clients.
@@ -25,6 +26,9 @@ struct Endpoint {
     bool is_hearsay{};
     std::string traceparent{};   // Goes with each request. Empty: none.
     bool offers_sign_in = true;  // The Consul API does not.
+    // Without a view, a client accepts any cluster and uses only the endpoints that it was given.
+    std::shared_ptr<ClusterView> cluster{};
+    bool is_discovered{};  // The cluster has advertised it, and the user has not configured it.
 
     bool is_socket() const { return !socket.empty(); }
     bool is_on_this_machine() const { return is_socket() || is_loopback(address()); }
@@ -55,10 +59,5 @@ bool same_place(std::string_view one, std::string_view other);
 
 // The entries of a list with commas, without the blanks that people put around them.
 std::vector<std::string> split_endpoints(std::string_view list);
-
-// The flags if there are any, else the comma separated list of GAVEL_ENDPOINTS, else the default.
-Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,
-                                                          std::string_view environment,
-                                                          bool is_secure = false);
 
 }  // namespace gavel::cli

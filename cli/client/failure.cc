@@ -46,15 +46,13 @@ Failure failure_of(const HttpResponse& response) {
 
 int distinct_exit_code(const Failure& failure) {
     const std::string& code = failure.code;
-    if (failure.leaves_doubt || code == "outcome-unknown" || code == "not-settled")
-        return exit_in_doubt;
+    if (failure.leaves_doubt || code == "outcome-unknown") return exit_in_doubt;
     // Another server's 404 must not pass for a missing key.
     if (failure.is_foreign || failure.retryable || code == "unreachable") return exit_unavailable;
     // A member that lacks the route, as an older one may, has not looked for anything.
     if (code == "not-found") return exit_error;
     if (code == "member-not-found") return exit_not_found;
     if (code == "epoch-mismatch") return exit_conflict;
-    if (code == "bad-text") return exit_invalid;
     switch (failure.status) {
         case 401:
         case 403:

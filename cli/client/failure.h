@@ -30,6 +30,8 @@ struct Failure {
     bool is_barred = false;     // As HttpFailure::is_inaccessible.
     bool leaves_doubt = false;  // The call was a write, and may have been done.
 
+    // The cluster is down or has no leader, as opposed to refusing the call.
+    bool is_outage() const { return retryable && mismatch == Mismatch::none && status != 409; }
     bool met_no_member() const { return is_foreign || code == "refused"; }
 };
 

@@ -1,7 +1,6 @@
 #include "cli/client/write_sequence.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <nlohmann/json.hpp>
 
@@ -17,21 +16,18 @@ std::string WriteSequence::next_key() {
 }
 
 void WriteSequence::observe(std::string_view revision, std::string_view code) {
-    std::uint64_t seen = 0;
-    std::from_chars(revision.data(), revision.data() + revision.size(), seen);
+    const std::uint64_t seen = parse_integer(revision).value_or(0);
     if (code == expired_code && seen == 0) is_revision_hidden_ = true;
     // After an expired key, the stored revision is replaced, because it may be another cluster's.
     revision_ = code == expired_code ? seen : std::max(revision_, seen);
 }
 
 bool WriteSequence::proves_not_executed(const Failure& expired) const {
-    const auto problem = parse_json(expired.body);
-    const auto retained = problem.find("retained_ms");
-    if (retained == problem.end() || !retained->is_number_unsigned()) return false;
+    const std::uint64_t retained = number_in(parse_json(expired.body), "retained_ms");
     const auto elapsed =
         std::chrono::ceil<std::chrono::milliseconds>(BootClock::now() - first_attempt_);
     // The factor allows for clocks that run at different rates.
-    return 2 * static_cast<std::uint64_t>(elapsed.count()) < retained->get<std::uint64_t>();
+    return 2 * static_cast<std::uint64_t>(elapsed.count()) < retained;
 }
 
 }  // namespace gavel::cli

@@ -1,25 +1,22 @@
 #include <signal.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <memory>
+#include <filesystem>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ostream>
 #include <thread>
 
-#include "base/framed_file.h"
 #include "base/hex.h"
 #include "cli/arguments/help.h"
-#include "cli/arguments/options.h"
 #include "cli/client/client.h"
 #include "cli/commands.h"
 #include "cli/commands/backup_directory.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/files/atomic_file.h"
-#include "cli/output/render.h"
 #include "cli/process/signals.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 
@@ -33,9 +30,13 @@ constexpr milliseconds silence_limit{30'000};
 struct BackupOptions {
     std::string file{};
     bool stale = false;
+    bool replaces = false;
+    bool only_confirms = false;
     std::optional<std::uint64_t> keep{};  // With it `file` is a folder.
     std::optional<milliseconds> every{};
 };
+
+Call confirmation() { return {.method = "POST", .target = "/v1/backup/confirm"}; }
 
 class BackupRun {
 public:
@@ -47,33 +48,27 @@ public:
         client_.emplace(context.endpoints, signals_ ? signals_->fd() : -1);
     }
 
-    int run() {
-        if (to_output()) {
-            if (context_.out_is_terminal) {
-                context_.say(
-                    "cannot write a backup to a terminal; name a file or redirect standard output");
-                return exit_usage;
-            }
-        } else {
-            auto file = AtomicFile::make(options_.file);
-            if (!file) return complain(file.error());
-            file_.emplace(std::move(*file));
+    void run() {
+        if (!to_output()) {
+            file_.emplace(options_.file);
+        } else if (context_.out_is_terminal) {
+            throw UsageError{
+                "cannot write a backup to a terminal; name a file or redirect standard output"};
         }
         const auto patient_until = std::chrono::steady_clock::now() + Call{}.patience;
         std::optional<std::size_t> busy_at;  // The last try that a member had no room for.
         std::string told;
         for (std::size_t tries = 1;; ++tries) {
             const auto answer = fetch();
-            if (const auto signal = signals_ ? signals_->take() : std::nullopt) {
-                return exit_by_signal(*signal);
-            }
-            if (complaint_) return complain(*complaint_);
-            if (answer && frames_.complete()) return finish();
+            if (const auto signal = signals_ ? signals_->take() : std::nullopt)
+                throw exit_with(exit_by_signal(*signal));
+            if (failure_) throw CommandFailure(*failure_);
+            if (answer && scanner_.frames().complete()) return finish();
             const std::string why = answer ? "the backup is incomplete: the download ended early"
                                            : describe(answer.error());
             const bool again = !answer && !answer.error().retryable ? false : may_begin_anew();
             const int distinct = answer ? exit_unavailable : distinct_exit_code(answer.error());
-            if (!again) return context_.fail(why, distinct);
+            if (!again) throw CommandFailure(why, distinct);
             // A closed port says less than a member that has no leader.
             if (told.empty() || answer || answer.error().status != 0) told = why;
             if (!answer && answer.error().code == "overloaded") busy_at = tries;
@@ -82,17 +77,17 @@ public:
             } else {
                 const bool is_busy = busy_at && tries < *busy_at + context_.endpoints.size();
                 if (!is_busy || std::chrono::steady_clock::now() >= patient_until)
-                    return context_.fail(told, distinct);
+                    throw CommandFailure(told, distinct);
                 client_->pause(milliseconds(250));
             }
             if (answer) client_->use_next_endpoint();
-            if (file_) {
-                if (const auto complaint = file_->clear()) return complain(*complaint);
-            }
-            frames_ = {};
+            if (file_) file_->clear();
+            scanner_ = {};
             bytes_ = 0;
         }
     }
+
+    const BackupSummary& summary() const { return scanner_.summary(); }
 
 private:
     bool to_output() const { return options_.file == "-"; }
@@ -103,141 +98,164 @@ private:
         return client_->stream(
             {.target = options_.stale ? "/v1/backup?consistency=stale" : "/v1/backup",
              .attempt_limit = silence_limit},
-            [this](std::string_view piece) { return take(piece); });
+            [this](std::string_view piece) {
+                // An exception must not pass through the HTTP client.
+                try {
+                    take(piece);
+                } catch (const CommandFailure& failure) {
+                    failure_ = failure;
+                }
+                return !failure_;
+            });
     }
 
-    bool take(std::string_view piece) {
-        const bool good = frames_.feed(
-            piece, [this](char kind, std::string_view content) { return note(kind, content); });
-        if (!good) {
-            complaint_ = Complaint{"the backup is invalid: " + frames_.complaint()};
-            return false;
-        }
+    void take(std::string_view piece) {
+        if (!scanner_.feed(piece))
+            throw CommandFailure("the backup is invalid: " + scanner_.frames().complaint());
         bytes_ += piece.size();
-        if (file_) {
-            complaint_ = file_->write(piece);
-        } else if (!context_.out.write(piece.data(), static_cast<std::streamsize>(piece.size()))) {
-            complaint_ = Complaint{"cannot write to standard output"};
-        }
-        return !complaint_;
+        if (file_) return file_->write(piece);
+        if (!context_.out.write(piece.data(), static_cast<std::streamsize>(piece.size())))
+            throw CommandFailure("cannot write to standard output");
     }
 
-    // What it is of, in its own words. The state itself is looked at when it is restored.
-    bool note(char kind, std::string_view content) {
-        while (kind == Frame::header && !content.empty()) {
-            const auto line = content.substr(0, content.find('\n'));
-            content.remove_prefix(std::min(line.size() + 1, content.size()));
-            const auto equals = std::min(line.find('='), line.size());
-            const std::string value(line.substr(std::min(equals + 1, line.size())));
-            if (line.substr(0, equals) == "revision") revision_ = value;
-            if (line.substr(0, equals) == "cluster_id") cluster_ = value;
+    // Gives the new file its name, unless that would destroy something that it does not replace.
+    void store(AtomicFile& file) {
+        std::error_code absent;
+        const bool has_content = std::filesystem::file_size(options_.file, absent) > 0 && !absent;
+        if (has_content && !options_.replaces) {
+            if (const auto reason = why_not_superseded(summarise_backup(options_.file), summary()))
+                throw CommandFailure("did not replace " + options_.file + ": " + *reason +
+                                     "; move it away, or add --replace");
         }
-        return kind == Frame::header || kind == Frame::rows || kind == Frame::globals;
+        file.finish();
+        // The backup is good in any case. A member without this route counts the download instead.
+        const auto confirmed = client_->attempt(confirmation());
+        if (!confirmed && confirmed.error().status != 404)
+            context_.say("the backup is stored, but monitoring will not show it: " +
+                         describe(confirmed.error()));
     }
 
-    int finish() {
-        if (to_output()) {
-            context_.out.flush();
-            if (!context_.out) return complain({"cannot write to standard output"});
-        } else if (const auto complaint = file_->finish()) {
-            return complain(*complaint);
-        }
-        const std::string digest = hex(frames_.digest());
-        const std::string told = "revision " + revision_ + " of cluster " + cluster_ + ", " +
-                                 std::to_string(bytes_) + " bytes, digest " + digest;
+    void finish() {
+        if (file_) store(*file_);
+        if (!file_ && !context_.out.flush())
+            throw CommandFailure("cannot write to standard output");
+        const std::string digest = hex(scanner_.frames().digest());
+        const std::string revision = std::to_string(summary().revision);
+        const std::string told = "revision " + revision + " of cluster " + summary().cluster_id +
+                                 ", " + std::to_string(bytes_) + " bytes, digest " + digest;
         if (to_output()) {
             context_.say(told);
-        } else if (context_.format == Format::table) {
-            context_.out << printable(options_.file + ": " + told) << '\n';
-        } else if (context_.format == Format::value) {
-            context_.out << printable(revision_) << '\n';
         } else {
-            print_json(context_, {{"file", options_.file},
-                                  {"cluster_id", cluster_},
-                                  {"revision", revision_},
-                                  {"bytes", bytes_},
-                                  {"digest", digest}});
+            const nlohmann::json result{{"file", options_.file},
+                                        {"cluster_id", summary().cluster_id},
+                                        {"revision", revision},
+                                        {"bytes", bytes_},
+                                        {"digest", digest}};
+            print_result(context_, result, revision, printable(options_.file + ": " + told));
         }
-        return exit_success;
     }
-
-    int complain(const Complaint& complaint) const { return context_.fail(complaint.text); }
 
     const Context& context_;
     const BackupOptions& options_;
     std::optional<SignalQueue> signals_{};
     std::optional<Client> client_{};
     std::optional<AtomicFile> file_{};
-    FrameReader frames_{};
-    std::optional<Complaint> complaint_{};
+    BackupScanner scanner_{};
+    std::optional<CommandFailure> failure_{};
     std::uint64_t bytes_ = 0;
-    std::string revision_{};
-    std::string cluster_{};
 };
 
 std::chrono::sys_seconds this_second() {
     return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
 }
 
-int shelve_backup(const Context& context, BackupOptions options) {
+void shelve_backup(const Context& context, BackupOptions options) {
     const BackupDirectory shelf(options.file);
-    if (const auto times = shelf.times(); !times) return context.fail(times.error().text);
+    static_cast<void>(shelf.times());  // This fails early if it is no directory.
+    // Only pruning may remove a backup, so two in one second must not get the same name.
+    if (std::error_code absent; std::filesystem::exists(shelf.file_for(this_second()), absent))
+        std::this_thread::sleep_until(this_second() + std::chrono::seconds(1));
     const auto now = this_second();
     options.file = shelf.file_for(now);
-    const int code = BackupRun(context, options).run();
-    if (code != exit_success) return code;
-    const auto complaint = shelf.prune(options.keep.value_or(1), now);
-    return complaint ? context.fail(complaint->text) : exit_success;
+    BackupRun run(context, options);
+    run.run();
+    for (const auto& sentence : shelf.prune(options.keep.value_or(1), run.summary(), now))
+        context.say(sentence);
 }
 
 int shelve_backups_for_ever(const Context& context, const BackupOptions& options,
                             milliseconds every) {
     constexpr milliseconds after_a_failure = std::chrono::minutes(1);
     const auto times = BackupDirectory(options.file).times();
-    if (!times) return context.fail(times.error().text);
     // A container that is started again and again must not replace all backups within a minute.
     const auto now = this_second();
-    const auto last = std::ranges::find_if(*times, [now](auto time) { return time <= now; });
-    milliseconds pause = last == times->end() ? milliseconds(0) : every - (now - *last);
+    const auto last = std::ranges::find_if(times, [now](auto time) { return time <= now; });
+    milliseconds pause = last == times.end() ? milliseconds(0) : every - (now - *last);
     for (;;) {
         std::this_thread::sleep_for(pause);
         const auto began = std::chrono::steady_clock::now();
-        const int code = shelve_backup(context, options);
+        const int code = run_action(context, [&options](const Context& own) {
+            shelve_backup(own, options);
+            return exit_success;
+        });
         context.out.flush();
-        if (code > exit_by_signal(0)) return code;
+        // A signal that arrives while a complete backup is being saved ends the schedule, too.
+        if (code > exit_by_signal(0) || is_told_to_end()) return code;
         pause = (code == exit_success ? every : std::min(every, after_a_failure)) -
                 std::chrono::floor<milliseconds>(std::chrono::steady_clock::now() - began);
     }
 }
 
 int take_backup(const Context& context, const BackupOptions& options) {
-    if (options.every) return shelve_backups_for_ever(context, options, *options.every);
-    return options.keep ? shelve_backup(context, options) : BackupRun(context, options).run();
+    if (options.only_confirms) {
+        require(context.client().call(confirmation()));
+    } else if (options.every) {
+        return shelve_backups_for_ever(context, options, *options.every);
+    } else if (options.keep) {
+        shelve_backup(context, options);
+    } else {
+        BackupRun(context, options).run();
+    }
+    return exit_success;
 }
 
 }  // namespace
 
-void add_backup_command(CLI::App& app, Action& action) {
-    auto options = std::make_shared<BackupOptions>();
-    auto* command = app.add_subcommand("backup", "Save a backup of the cluster's state to a file");
-    command->footer(std::string(restore_instructions));
-    command
-        ->add_option("FILE", options->file,
-                     "Output file, '-' for standard output, or a directory with --keep")
-        ->required();
-    auto* keep = add_number(
-        *command, "--keep", options->keep,
+void add_backup_command(Command& app) {
+    auto& command = app.add_command(
+        "backup", "Save a backup of the cluster's state to a file",
+        {.group = HelpGroup::data,
+         .reach = Reach::given_members,
+         .examples = "gavel backup gavel.backup\n"
+                     "gavel backup /var/backups/gavel --keep 24 --every 1h",
+         .footer = restore_instructions,
+         .manual = "Downloads a consistent copy of the whole state from one member. The file gets "
+                   "its final name only after its digest has been verified."});
+    auto& options = command.runs(take_backup);
+    auto* file = command.add_option(
+        "FILE", options.file, "Output file, '-' for standard output, or a directory with --keep");
+    auto* keep = command.add_number(
+        "--keep", options.keep,
         "Write a timestamped file into the directory and keep only this many backups", 1);
-    add_duration(*command, "--every", options->every,
-                 "Keep running and take a backup at this interval; requires --keep",
-                 std::chrono::seconds(1))
+    command
+        .add_duration("--every", options.every,
+                      "Keep running and take a backup at this interval; requires --keep",
+                      std::chrono::seconds(1))
         ->needs(keep);
-    command->add_flag(
-        "--stale", options->stale,
+    command.add_flag(
+        "--stale", options.stale,
         "Back up one member's local state, which works without a leader but may be out of date");
-    command->callback([&action, options] {
-        action = [options](Context& context) { return take_backup(context, *options); };
-    });
+    command
+        .add_flag("--replace", options.replaces,
+                  "Replace FILE even if it is not an earlier backup of this cluster")
+        ->excludes(keep);
+    command
+        .add_flag("--confirm", options.only_confirms,
+                  "Take no backup, but report to monitoring that one from standard output is "
+                  "safely stored")
+        ->excludes(file, keep);
+    command.require_given("FILE",
+                          [&options] { return !options.file.empty() || options.only_confirms; });
 }
 
 }  // namespace gavel::cli

@@ -1,62 +1,150 @@
 #include "cli/commands/backup_directory.h"
 
 #include <algorithm>
-#include <ctime>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
 #include <functional>
+#include <optional>
+#include <protozero/pbf_reader.hpp>
 #include <string>
 
 #include "base/text_format.h"
+#include "cli/command_failure.h"
 
 namespace gavel::cli {
 namespace {
 
+// The CLI does not link the state machine or the codec. Both numbers are part of frozen formats:
+// Table::keys, and the field of Globals::founded_at in proto/state_fields.h.
+constexpr char keys_table = 4;
+constexpr protozero::pbf_tag_type founded_at_field = 15;
+
+void skip_bytes(std::string_view& from, std::uint64_t count) {
+    from.remove_prefix(std::min<std::uint64_t>(count, from.size()));
+}
+
+void scan_header(std::string_view lines, BackupSummary& summary) {
+    while (!lines.empty()) {
+        const auto line = lines.substr(0, lines.find('\n'));
+        skip_bytes(lines, line.size() + 1);
+        const auto value = line.substr(line.find('=') + 1);
+        if (line.starts_with("cluster_id=")) summary.cluster_id = value;
+        if (line.starts_with("revision=")) summary.revision = parse_integer(value).value_or(0);
+    }
+}
+
+// A row is its table, then its key and its value, each with a length.
+std::uint64_t count_key_rows(std::string_view rows) {
+    std::uint64_t keys = 0;
+    while (!rows.empty()) {
+        if (rows.front() == keys_table) ++keys;
+        rows.remove_prefix(1);
+        std::uint32_t length = 0;
+        for (int part = 0; part < 2 && take_u32(rows, length); ++part) skip_bytes(rows, length);
+    }
+    return keys;
+}
+
+std::uint64_t founding_time_in(std::string_view globals) {
+    skip_bytes(globals, sizeof(std::uint64_t));  // The frame begins with the state's hash.
+    try {
+        protozero::pbf_reader fields(globals.data(), globals.size());
+        return fields.next(founded_at_field, protozero::pbf_wire_type::varint) ? fields.get_uint64()
+                                                                               : 0;
+    } catch (const protozero::exception&) {
+        return 0;
+    }
+}
+
 using std::chrono::sys_seconds;
 
-constexpr const char* name_format = "gavel-%Y%m%dT%H%M%SZ.backup";
-
-std::string backup_name(sys_seconds time) { return format_utc(time, name_format); }
-
-std::optional<sys_seconds> time_in(const std::string& name) {
-    std::tm parts{};
-    if (::strptime(name.c_str(), name_format, &parts) == nullptr) return std::nullopt;
-    const sys_seconds time{std::chrono::seconds(::timegm(&parts))};
-    return backup_name(time) == name ? std::optional(time) : std::nullopt;
-}
+constexpr const char* name_format = "gavel-%E4Y%m%dT%H%M%SZ.backup";
 
 }  // namespace
 
-std::filesystem::path BackupDirectory::file_for(sys_seconds time) const {
-    return folder_ / backup_name(time);
+bool BackupScanner::feed(std::string_view piece) {
+    return frames_.feed(piece, [this](char kind, std::string_view content) {
+        if (kind == Frame::header) scan_header(content, summary_);
+        if (kind == Frame::rows) summary_.keys += count_key_rows(content);
+        if (kind == Frame::globals) summary_.founded_at = founding_time_in(content);
+        return kind == Frame::header || kind == Frame::rows || kind == Frame::globals;
+    });
 }
 
-Result<std::vector<sys_seconds>, Complaint> BackupDirectory::times() const {
+Result<BackupSummary, Complaint> summarise_backup(const std::filesystem::path& file) {
+    std::ifstream input(file, std::ios::binary);
+    BackupScanner scanner;
+    std::string piece(1U << 20U, '\0');
+    while (input) {
+        input.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+        if (!scanner.feed({piece.data(), static_cast<std::size_t>(input.gcount())}))
+            return Complaint{scanner.frames().complaint()};
+    }
+    if (!input.eof()) return Complaint{std::string("cannot read it: ") + std::strerror(errno)};
+    if (!scanner.frames().complete()) return Complaint{"the file is not a complete backup"};
+    return scanner.summary();
+}
+
+std::optional<std::string> why_not_superseded(const Result<BackupSummary, Complaint>& old,
+                                              const BackupSummary& fresh) {
+    if (!old) return old.error().text;
+    if (old->cluster_id != fresh.cluster_id || old->founded_at != fresh.founded_at)
+        return "it is a backup of another cluster, or from before a restore or a new bootstrap";
+    if (old->revision > fresh.revision)
+        return "it has revision " + std::to_string(old->revision) + ", and the new backup only " +
+               std::to_string(fresh.revision);
+    return std::nullopt;
+}
+
+std::filesystem::path BackupDirectory::file_for(sys_seconds time) const {
+    return folder_ / format_utc(time, name_format);
+}
+
+std::vector<sys_seconds> BackupDirectory::times() const {
     std::vector<sys_seconds> found;
     std::error_code error;
     for (std::filesystem::directory_iterator at(folder_, error); !error && at != end(at);
          at.increment(error)) {
         std::error_code gone;
-        const auto time = time_in(at->path().filename());
-        if (time && is_regular_file(at->symlink_status(gone))) found.push_back(*time);
+        const auto time = parse_utc(at->path().filename().string(), name_format);
+        if (time && is_regular_file(at->symlink_status(gone)))
+            found.push_back(std::chrono::floor<std::chrono::seconds>(*time));
     }
     if (error)
-        return Complaint{"--keep requires a directory: " + folder_.string() + ": " +
-                         error.message()};
+        throw CommandFailure("--keep requires a directory: " + folder_.string() + ": " +
+                             error.message());
     std::ranges::sort(found, std::greater());
     return found;
 }
 
-std::optional<Complaint> BackupDirectory::prune(std::uint64_t keep, sys_seconds fresh) const {
-    const auto all = times();
-    if (!all) return all.error();
+std::vector<std::string> BackupDirectory::prune(std::uint64_t keep, const BackupSummary& fresh,
+                                                sys_seconds now) const {
+    std::vector<std::string> spared;
     std::uint64_t kept = 1;
-    for (const sys_seconds time : *all) {
-        if (time >= fresh || ++kept <= keep) continue;
-        std::error_code error;
-        std::filesystem::remove(file_for(time), error);
-        if (error)
-            return Complaint{"cannot remove " + file_for(time).string() + ": " + error.message()};
+    std::uint64_t most_keys = fresh.keys;  // Among the newer backups that stay.
+    for (const sys_seconds time : times()) {
+        if (time >= now) continue;
+        const std::string file = file_for(time);
+        const auto old = summarise_backup(file);
+        if (const auto reason = why_not_superseded(old, fresh)) {
+            spared.push_back("kept " + file + ": " + *reason);
+            continue;
+        }
+        if (++kept > keep) {
+            if (old->keys <= 2 * most_keys) {
+                std::error_code error;
+                std::filesystem::remove(file, error);
+                if (error) throw CommandFailure("cannot remove " + file + ": " + error.message());
+                continue;
+            }
+            spared.push_back("kept " + file + ": it has " + std::to_string(old->keys) +
+                             " keys, and no later backup has more than " +
+                             std::to_string(most_keys));
+        }
+        most_keys = std::max(most_keys, old->keys);
     }
-    return std::nullopt;
+    return spared;
 }
 
 }  // namespace gavel::cli

@@ -1,26 +1,24 @@
 #include "cli/commands/completion_command.h"
 
-#include <CLI/CLI.hpp>
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <memory>
 #include <nlohmann/json.hpp>
-#include <optional>
 #include <ostream>
 
 #include "base/hex.h"
 #include "cli/arguments/completion.h"
 #include "cli/arguments/completion_scripts.h"
-#include "cli/arguments/options.h"
 #include "cli/client/client.h"
+#include "cli/client/destination.h"
 #include "cli/client/endpoint.h"
-#include "cli/client/named_clusters.h"
+#include "cli/command_failure.h"
 #include "cli/commands.h"
 #include "cli/common/json.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
-#include "cli/output/render.h"
 
 namespace gavel::cli {
 
@@ -52,143 +50,100 @@ nlohmann::json ask(const std::vector<Endpoint>& endpoints, const std::string& ta
 }
 
 std::string holder_of(const nlohmann::json& lock) {
-    const auto holders = lock.value("holders", nlohmann::json::array());
+    const auto holders = array_in(lock, "holders");
     if (holders.empty()) return "free";
     return "held by " + text_of(holders.front(), "session");
 }
 
+// Says where the cluster lists the names of one kind.
+struct NameList {
+    Kind kind;
+    const char* target;
+    const char* list;  // This member of the response has the items.
+    const char* word;  // These are members of an item.
+    const char* help;
+};
+
+constexpr std::array name_lists{
+    NameList{Kind::keys, "/v1/config?keys_only=true&", "items", "key", ""},
+    NameList{Kind::locks, "/v1/locks?", "locks", "name", ""},
+    NameList{Kind::sessions, "/v1/sessions?", "sessions", "id", "name"},
+    NameList{Kind::members, "/v1/members", "members", "name", "role"},
+    NameList{Kind::identities, "/v1/access/identities?", "identities", "name", ""},
+    NameList{Kind::policies, "/v1/access/policies?", "policies", "name", ""},
+    NameList{Kind::issuers, "/v1/access/issuers?", "issuers", "name", ""},
+    NameList{Kind::tokens, "/v1/access/tokens?", "tokens", "id", "identity"}};
+
 // The names that the cluster has. What this member knows will do: `stale` needs no leader.
 Candidates names_of(const Completion& wanted, const std::vector<Endpoint>& endpoints) {
-    const std::string page = "consistency=stale&limit=" + std::to_string(names_max) +
-                             "&prefix=" + percent_encode(wanted.partial);
+    const auto& [kind, path, list, word, help] =
+        *std::ranges::find(name_lists, wanted.kind, &NameList::kind);
+    std::string target = path;
+    if (kind != Kind::members) target += "consistency=stale&limit=" + std::to_string(names_max);
+    if (kind == Kind::keys || kind == Kind::locks)
+        target += "&prefix=" + percent_encode(wanted.partial);
+    const auto document = ask(endpoints, target);
     Candidates found;
-    const auto take = [&](const std::string& target, const char* list, const auto& candidate_of) {
-        const auto document = ask(endpoints, target);
-        for (const auto& item : document.value(list, nlohmann::json::array())) {
-            auto candidate = candidate_of(item);
-            if (found.size() == names_max || !candidate.word.starts_with(wanted.partial)) continue;
-            found.push_back(std::move(candidate));
-        }
-        // A shell types what all candidates share. Those that were left out may not share it.
-        if (found.empty() || text_of(document, "next_cursor").empty()) return;
-        if (found.size() == names_max) found.pop_back();
-        found.push_back({wanted.partial + "…", "more results not shown"});
-    };
-    using Candidate = Completion::Candidate;
-    switch (wanted.kind) {
-        case Kind::keys:
-            take("/v1/config?keys_only=true&" + page, "items", [](const nlohmann::json& item) {
-                return Candidate{text_of(item, "key"), {}};
-            });
-            break;
-        case Kind::locks:
-            take("/v1/locks?" + page, "locks", [](const nlohmann::json& item) {
-                return Candidate{text_of(item, "name"), holder_of(item)};
-            });
-            break;
-        case Kind::sessions:
-            take("/v1/sessions?consistency=stale&limit=" + std::to_string(names_max), "sessions",
-                 [](const nlohmann::json& item) {
-                     return Candidate{text_of(item, "id"), text_of(item, "name")};
-                 });
-            break;
-        case Kind::members:
-            take("/v1/members", "members", [](const nlohmann::json& item) {
-                return Candidate{text_of(item, "name"), text_of(item, "role")};
-            });
-            break;
-        case Kind::identities:
-        case Kind::policies:
-        case Kind::issuers:
-        case Kind::tokens: {
-            const char* table = wanted.kind == Kind::identities ? "identities"
-                                : wanted.kind == Kind::policies ? "policies"
-                                : wanted.kind == Kind::issuers  ? "issuers"
-                                                                : "tokens";
-            take(std::string("/v1/access/") + table +
-                     "?consistency=stale&limit=" + std::to_string(names_max),
-                 table, [](const nlohmann::json& item) {
-                     return Candidate{text_of(item, item.contains("id") ? "id" : "name"),
-                                      text_of(item, "identity")};
-                 });
-            break;
-        }
-        default:
-            return wanted.candidates;
+    for (const auto& item : array_in(document, list)) {
+        const std::string name = text_of(item, word);
+        if (found.size() == names_max || !name.starts_with(wanted.partial)) continue;
+        found.push_back({name, kind == Kind::locks ? holder_of(item) : text_of(item, help)});
     }
+    // A shell types what all candidates share. Those that were left out may not share it.
+    if (found.empty() || text_of(document, "next_cursor").empty()) return found;
+    if (found.size() == names_max) found.pop_back();
+    found.push_back({wanted.partial + "…", "more results not shown"});
     return found;
 }
 
-Candidates candidates_of(const Completion& wanted, const Surroundings& surroundings) {
+Candidates candidates_of(const Completion& wanted, const Surroundings& surroundings) try {
     const SearchPaths& places = surroundings.places;
     if (wanted.kind == Kind::words || wanted.kind == Kind::nothing) return wanted.candidates;
-    if (wanted.kind != Kind::clusters) {
-        const auto found = find_destination(wanted.target, surroundings.target(), places);
-        return found ? names_of(wanted, found->endpoints) : Candidates();
-    }
+    if (wanted.kind != Kind::clusters)
+        return names_of(wanted,
+                        find_destination(wanted.target, surroundings.target(), places).endpoints);
     const auto all = read_named_clusters(places.clusters_file, places.home);
-    if (!all) return {};
     Candidates found;
-    for (const auto& [name, cluster] : all->by_name) {
+    for (const auto& [name, cluster] : all.by_name) {
         if (name.starts_with(wanted.partial)) found.push_back({name, cluster.endpoints.front()});
     }
     return found;
+} catch (const CommandFailure&) {
+    return {};
 }
 
 // As the shell reads it: bash a word, quoted, without what it keeps of the word by itself; fish and
 // zsh a word and what to say of it.
-class Printer {
-public:
-    Printer(Shell shell, char open_quote, std::size_t kept)
-        : shell_(shell), open_quote_(open_quote), kept_(kept) {}
+std::string line_for_shell(Shell shell, const CommandLine& line, const std::string& word,
+                           const std::string& help) {
+    if (shell == Shell::bash) return quote_for_bash(word.substr(line.kept), line.open_quote);
+    if (shell == Shell::fish) return word + (help.empty() ? "" : "\t" + help);
+    return absl::StrReplaceAll(word, {{":", "\\:"}, {"\\", "\\\\"}}) +
+           (help.empty() ? "" : ":" + help);
+}
 
-    std::string line(const Completion& completion, const Completion::Candidate& candidate) const {
-        const std::string word = completion.prefix + candidate.word;
-        const std::string help = shorten(printable(candidate.help), 70);
-        switch (shell_) {
-            case Shell::bash:
-                return quote_for_bash(word.substr(kept_), open_quote_);
-            case Shell::zsh:
-                return escaped(word) + (help.empty() ? "" : ":" + help);
-            case Shell::fish:
-                return word + (help.empty() ? "" : "\t" + help);
-        }
-        return word;
-    }
+std::vector<std::pair<std::string, Shell>> shells() {
+    return {{"bash", Shell::bash}, {"zsh", Shell::zsh}, {"fish", Shell::fish}};
+}
 
-private:
-    static std::string escaped(const std::string& word) {
-        std::string text;
-        for (const char c : word) {
-            if (c == ':' || c == '\\') text += '\\';
-            text += c;
-        }
-        return text;
-    }
-
-    Shell shell_;
-    char open_quote_;
-    std::size_t kept_;  // Of the word.
-};
-
-std::optional<Shell> shell_named(std::string_view name) {
-    if (name == "bash") return Shell::bash;
-    if (name == "zsh") return Shell::zsh;
-    if (name == "fish") return Shell::fish;
-    return std::nullopt;
+void print_completion_script(const Context& context, Shell shell) {
+    context.out << completion_script(shell);
 }
 
 }  // namespace
 
 int answer_shell(const CommandNode& tree, std::span<const std::string> arguments,
                  const Surroundings& surroundings) {
-    const auto shell = arguments.empty() ? std::nullopt : shell_named(arguments[0]);
-    if (!shell) return exit_usage;
+    const auto known = shells();
+    const auto named = std::ranges::find(known, arguments.empty() ? "" : arguments[0],
+                                         &std::pair<std::string, Shell>::first);
+    if (named == known.end()) return exit_usage;
+    const Shell shell = named->second;
     arguments = arguments.subspan(1);
 
     std::vector<std::string> words(arguments.begin(), arguments.end());
     CommandLine line;
-    if (*shell == Shell::bash) {
+    if (shell == Shell::bash) {
         if (arguments.size() != 2) return exit_usage;
         line = split_command_line(arguments[1], arguments[0]);
         if (line.redirects) return complete_file;
@@ -198,36 +153,31 @@ int answer_shell(const CommandNode& tree, std::span<const std::string> arguments
     if (wanted.kind == Kind::file) return complete_file;
     if (wanted.kind == Kind::command) return complete_command;
 
-    const Printer printer(*shell, line.open_quote, line.kept);
     for (const auto& candidate : candidates_of(wanted, surroundings)) {
         // A name from somewhere else must neither forge a line nor reach the terminal as it is.
         if (printable(candidate.word) != candidate.word) continue;
-        surroundings.out << printer.line(wanted, candidate) << '\n';
+        const std::string help = shorten(printable(candidate.help), 70);
+        surroundings.out << line_for_shell(shell, line, wanted.prefix + candidate.word, help)
+                         << '\n';
     }
     surroundings.out.flush();
     return exit_success;
 }
 
-void add_completion_command(CLI::App& app, Action& action) {
-    auto shell = std::make_shared<Shell>(Shell::bash);
-    auto* command = app.add_subcommand("completion", "Print a shell completion script");
-    command->footer(
-        "To enable completion:\n  bash: source <(gavel completion bash)\n  zsh:  source <(gavel "
-        "completion zsh), after compinit\n  fish: gavel completion fish | source");
-    add_choice(
-        *command, "SHELL", {"bash", "zsh", "fish"},
-        [shell](std::size_t chosen) {
-            constexpr std::array shells{Shell::bash, Shell::zsh, Shell::fish};
-            *shell = shells.at(chosen);
-        },
-        "Shell to print the script for")
+void add_completion_command(Command& app) {
+    auto& command =
+        app.add_command("completion", "Print a shell completion script",
+                        {.group = HelpGroup::other,
+                         .listed_before = "version",
+                         .reach = Reach::none,
+                         .footer = "To enable completion:\n"
+                                   "  bash: source <(gavel completion bash)\n"
+                                   "  zsh:  source <(gavel completion zsh), after compinit\n"
+                                   "  fish: gavel completion fish | source"});
+    command
+        .add_choice("SHELL", command.runs(print_completion_script), shells(),
+                    "Shell to print the script for")
         ->required();
-    command->callback([&action, shell] {
-        action = [shell](Context& context) {
-            context.out << completion_script(*shell);
-            return exit_success;
-        };
-    });
 }
 
 }  // namespace gavel::cli

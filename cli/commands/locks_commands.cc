@@ -1,18 +1,16 @@
-#include <CLI/CLI.hpp>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ostream>
 
 #include "base/hex.h"
-#include "cli/arguments/author.h"
-#include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/common/text.h"
-#include "cli/exit_code.h"
+#include "cli/lock/handover.h"
 #include "cli/output/holders.h"
 #include "cli/output/render.h"
+#include "cli/process/warden.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 
@@ -21,7 +19,7 @@ namespace {
 // Each token once: those who were granted the lock together have the same.
 std::string holder_tokens(const nlohmann::json& lock) {
     std::string tokens, last;
-    for (const auto& holder : lock.value("holders", nlohmann::json::array())) {
+    for (const auto& holder : array_in(lock, "holders")) {
         const std::string token = text_of(holder, "token");
         if (token == last) continue;
         tokens += (tokens.empty() ? "" : ", ") + token;
@@ -32,7 +30,7 @@ std::string holder_tokens(const nlohmann::json& lock) {
 
 // In a list a lock has its first holders only.
 std::string first_tokens(const nlohmann::json& lock) {
-    const std::size_t shown = lock.value("holders", nlohmann::json::array()).size();
+    const std::size_t shown = array_in(lock, "holders").size();
     return holder_tokens(lock) + (lock.value("holder_count", shown) > shown ? ", …" : "");
 }
 
@@ -40,15 +38,14 @@ std::string first_tokens(const nlohmann::json& lock) {
 std::string lock_mode(const nlohmann::json& lock) {
     const std::string limit = text_of(lock, "limit");
     if (!limit.empty()) return text_of(lock, "holder_count") + " of " + limit;
-    const auto holders = lock.value("holders", nlohmann::json::array());
+    const auto holders = array_in(lock, "holders");
     return holders.empty() ? std::string() : text_of(holders[0], "mode");
 }
 
-int list_locks(const Context& context, const std::string& prefix) {
-    Client client(context.endpoints);
-    const auto locks = fetch_all(client, "/v1/locks?prefix=" + percent_encode(prefix), "locks");
-    if (!locks) return context.fail(locks.error());
-    print_list(context, *locks,
+void list_locks(const Context& context, const std::string& prefix) {
+    const auto locks =
+        require(fetch_all(context.client(), "/v1/locks?prefix=" + percent_encode(prefix), "locks"));
+    print_list(context, locks,
                {column("LOCK", "name"),
                 {"HOLDER", holder_labels},
                 {"MODE", lock_mode},
@@ -58,181 +55,195 @@ int list_locks(const Context& context, const std::string& prefix) {
                            return count == "0" ? Tone::plain : Tone::warning;
                        })},
                "name");
-    return exit_success;
 }
 
 void print_explanation(const Context& context, const nlohmann::json& lock) {
     Table table({"LOCK " + text_of(lock, "name"), "SESSION", "MODE", "TOKEN", "SINCE", "HELD FOR",
                  "EXPIRES IN"});
-    for (const auto& holder : lock.value("holders", nlohmann::json::array())) {
+    for (const auto& holder : array_in(lock, "holders")) {
         table.add({"held by", session_label(holder), text_of(holder, "mode"),
                    text_of(holder, "token"), text_of(holder, "since"), text_of(holder, "held_for"),
                    text_of(holder, "expires_in")});
     }
     if (!lock.value("held", false)) table.add({{"free", Tone::good}});
-    for (const auto& waiter : lock.value("queue", nlohmann::json::array())) {
+    for (const auto& waiter : array_in(lock, "queue")) {
         table.add({{"waiting " + text_of(waiter, "position"), Tone::warning},
                    session_label(waiter),
                    text_of(waiter, "mode"),
                    "",
                    text_of(waiter, "since")});
     }
-    const auto delay = lock.find("delay");
-    if (delay != lock.end() && delay->is_object()) {
+    if (const auto delay = object_in(lock, "delay"); !delay.empty()) {
         table.add({{"delayed", Tone::warning},
                    "",
                    "",
                    "",
-                   text_of(*delay, "since"),
+                   text_of(delay, "since"),
                    "",
-                   text_of(*delay, "remaining")});
+                   text_of(delay, "remaining")});
     }
-    const auto last = lock.find("last_release");
-    if (last != lock.end() && last->is_object()) {
-        const std::string reason = text_of(*last, "reason");
+    const auto last = object_in(lock, "last_release");
+    if (!last.empty()) {
+        const std::string reason = text_of(last, "reason");
         // By whom it was given back is history; that somebody lost it is to be seen.
         const bool lost = reason == "forced" || reason == "expired";
         table.add({{"last " + reason, lost ? Tone::bad : Tone::plain},
-                   session_label(*last),
+                   session_label(last),
                    "",
-                   text_of(*last, "token"),
-                   text_of(*last, "at")});
+                   text_of(last, "token"),
+                   text_of(last, "at")});
     }
     table.print(context);
-    for (const auto& holder : lock.value("holders", nlohmann::json::array())) {
-        const auto asked = holder.find("asked_to_let_go");
-        if (asked == holder.end()) continue;
+    for (const auto& holder : array_in(lock, "holders")) {
+        const auto asked = object_in(holder, "asked_to_let_go");
+        if (asked.empty()) continue;
         context.out << text_of(holder, "session") << " was asked to release the lock by "
-                    << printable(text_of(*asked, "author") + ": " + text_of(*asked, "reason"))
+                    << printable(text_of(asked, "author") + ": " + text_of(asked, "reason"))
                     << '\n';
     }
     const std::string limit = text_of(lock, "limit");
     if (!limit.empty()) context.out << lock_mode(lock) << " permits in use\n";
-    if (last != lock.end() && text_of(*last, "reason") == "forced") {
-        context.out << "forced by " << printable(text_of(*last, "author")) << ": "
-                    << printable(text_of(*last, "comment")) << '\n';
+    if (text_of(last, "reason") == "forced") {
+        context.out << "forced by " << printable(text_of(last, "author")) << ": "
+                    << printable(text_of(last, "comment")) << '\n';
     }
 }
 
-int show_lock(const Context& context, const std::string& name) {
-    Client client(context.endpoints);
-    const auto lock = call_json(client, {.target = "/v1/locks/" + percent_encode(name)});
-    if (!lock) return context.fail(lock.error());
-    switch (context.format) {
-        case Format::table:
-            print_explanation(context, *lock);
-            break;
-        case Format::value:
-            context.out << holder_tokens(*lock) << '\n';
-            break;
-        default:
-            print_json(context, *lock);
-    }
-    return exit_success;
+void show_lock(const Context& context, const std::string& name) {
+    const auto lock = request(context, {.target = "/v1/locks/" + percent_encode(name)});
+    print_result(context, lock, holder_tokens(lock), [&] { print_explanation(context, lock); });
 }
 
 struct ReleaseOptions {
     std::string name{};
     std::string session{};
     std::optional<std::uint64_t> token{};
-    bool force = false;
-    bool asks_first = false;
-    std::string reason{};
-    std::string author{};
+    EndingOptions ending{};
 };
 
-int release(const Context& context, const ReleaseOptions& options) {
-    Client client(context.endpoints);
+// Without `force`, this is the release by the holder itself.
+Result<nlohmann::json, Failure> send_release(Client& client, const ReleaseOptions& options,
+                                             const std::string& force) {
     std::string query;
     if (!options.session.empty()) query += "&session=" + percent_encode(options.session);
     if (options.token) query += "&token=" + std::to_string(*options.token);
-    if (options.force) query += "&force=true&reason=" + percent_encode(options.reason);
-    if (options.asks_first) query += "&ask_first=true";
-    if (options.force) {
-        const std::string& named = options.author.empty() ? context.author : options.author;
-        query += "&author=" + percent_encode(named.empty() ? login_name() : named);
-    }
+    if (!force.empty()) query += '&' + force;
     query.front() = '?';
-    const auto answer =
-        call_json(client, {.method = "DELETE",
-                           .target = "/v1/locks/" + percent_encode(options.name) + query,
-                           .needs_key = true});
-    if (!answer) return context.fail(answer.error());
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, *answer);
-    } else if (context.format == Format::value) {
-        context.out << text_of(*answer, "revision") << '\n';
-    } else if (answer->value("left_queue", false)) {
-        context.out << "left the queue of " << options.name << '\n';
-    } else if (options.asks_first) {
-        context.out
-            << "requested the release of " << options.name
-            << ": it becomes free when the holder releases it, or within the holder's TTL\n";
-    } else if (options.force) {
-        context.out << "broke " << options.name << '\n';
-    } else {
-        context.out << "released " << options.name << '\n';
+    return call_json(client,
+                     write_call("DELETE", "/v1/locks/" + percent_encode(options.name) + query));
+}
+
+void finish_release(const Context& context, const ReleaseOptions& options,
+                    const nlohmann::json& answer, const std::string& verb) {
+    if (flag_in(answer, "asked")) {
+        await_lock_handover(context, options.name, options.session, options.token,
+                            number_in(answer, "revision"));
     }
-    return exit_success;
+    print_result(context, answer, text_of(answer, "revision"),
+                 (flag_in(answer, "left_queue") ? "left the queue of" : verb) + ' ' + options.name);
 }
 
-void add_release(CLI::App& group, Action& action) {
-    auto options = std::make_shared<ReleaseOptions>();
-    auto* command = group.add_subcommand("release", "Release a lock or leave its queue");
-    command->add_option("NAME", options->name, "Name of the lock")->required();
-    command->add_option("--session", options->session,
-                        "Session that holds the lock or waits for it");
-    add_number(*command, "--token", options->token, "Fencing token that the lock was granted with");
-    command->callback([&action, options] {
-        if (options->session.empty() && !options->token) {
-            throw CLI::RequiredError("--session or --token");
+void release(const Context& context, ReleaseOptions options) {
+    const bool is_enclosing_lock = options.name == context.held_lock;
+    if (is_enclosing_lock && options.session.empty() &&
+        std::to_string(options.token.value_or(0)) == context.held_token)
+        options.session = context.held_session;
+    const bool is_own = !options.session.empty() && options.session == context.held_session;
+    if (options.ending.note.reason.empty()) options.ending.note.reason = "gavel locks release";
+    auto answer =
+        send_release(context.client(), options, is_own ? "" : force_query(context, options.ending));
+    if (!answer && !is_own) {
+        // A waiter has no work to stop. An identity may release its own locks without `break`.
+        const std::string code = answer.error().code;
+        const bool cannot_force = code == "forbidden" || code == "unknown-parameter";
+        if ((code == "not-holder" && !options.token) ||
+            (cannot_force && options.ending.immediately)) {
+            answer = send_release(context.client(), options, "");
+        } else if (code == "forbidden") {
+            Failure failure = answer.error();
+            failure.detail += "; to release a lock that you hold, set GAVEL_SESSION to its session";
+            throw CommandFailure(failure);
         }
-        action = [options](Context& context) { return release(context, *options); };
+    }
+    if (!answer) throw CommandFailure(answer.error());
+    if (is_own && is_enclosing_lock) Warden::report_release(options.session);
+    finish_release(context, options, *answer, "released");
+}
+
+void break_lock(const Context& context, const ReleaseOptions& options) {
+    const auto answer =
+        send_release(context.client(), options, force_query(context, options.ending));
+    if (answer) return finish_release(context, options, *answer, "broke");
+    Failure failure = answer.error();
+    if (failure.code == "not-holder" && !options.ending.immediately && options.session.empty() &&
+        !options.token)
+        failure.detail += "; to end a lock-delay, add --immediately";
+    throw CommandFailure(failure);
+}
+
+void resume_locks(const Context& context) {
+    const auto answer = request(context, write_call("DELETE", "/v1/lock-pause"));
+    print_result(context, answer, text_of(answer, "revision"),
+                 flag_in(answer, "resumed") ? "resumed granting locks" : "locks were not paused");
+}
+
+void add_release(Command& group) {
+    auto& command =
+        group.add_command("release", "Release a lock or leave its queue",
+                          {.examples = "gavel locks release deploy --session s12",
+                           .footer = "Unless the session is $GAVEL_SESSION, this works like gavel "
+                                     "locks break: it asks the\n"
+                                     "holder to stop, and waits until the lock has passed on."});
+    auto& options = command.runs(release);
+    command.add_argument("NAME", options.name, "Name of the lock");
+    command.add_option("--session", options.session, "Session that holds the lock or waits for it");
+    command.add_number("--token", options.token, "Fencing token that the lock was granted with");
+    add_ending_options(command, options.ending);
+    command.require_given("--session or --token", [&options] {
+        return !options.session.empty() || options.token.has_value();
     });
 }
 
-void add_break(CLI::App& group, Action& action) {
-    auto options = std::make_shared<ReleaseOptions>();
-    options->force = true;
-    auto* command =
-        group.add_subcommand("break", "Force the release of a lock that another client holds");
-    command->add_option("NAME", options->name, "Name of the lock")->required();
-    command->add_option("--reason", options->reason, "Reason to record with the lock")->required();
-    command->add_option("--author", options->author,
-                        "Author to record (default: $GAVEL_AUTHOR, or the login name)");
-    command->add_flag(
-        "--ask-first", options->asks_first,
-        "Ask the holder to stop; the lock stays held until it is released or the session expires");
-    add_name(*command, "--session", options->session, "Break the lock only for this session");
-    add_number(*command, "--token", options->token,
-               "Break the lock only for holders with this fencing token");
-    command->callback([&action, options] {
-        action = [options](Context& context) { return release(context, *options); };
-    });
+void add_break(Command& group) {
+    auto& command =
+        group.add_command("break", "Take a lock from the client that holds it",
+                          {.examples = "gavel locks break deploy --reason 'The holder hangs'",
+                           .footer = "This asks the holder to stop, which ends its whole session. "
+                                     "It waits until the holder\n"
+                                     "has released the lock or its TTL has expired. Only "
+                                     "--immediately ends a lock-delay."});
+    auto& options = command.runs(break_lock);
+    command.add_argument("NAME", options.name, "Name of the lock");
+    add_ending_options(command, options.ending);
+    command.get_option("--reason")->required();
+    // Scripts for 0.3.0 pass this to get what is now the default.
+    command.add_flag("--ask-first")->group("")->excludes("--immediately");
+    command.add_name("--session", options.session, "Break the lock only for this session");
+    command.add_number("--token", options.token,
+                       "Break the lock only for holders with this fencing token");
 }
 
 }  // namespace
 
-void add_locks_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("locks", "List, inspect, release and break locks");
-    group->require_subcommand(1);
+void add_locks_commands(Command& app) {
+    auto& group = app.add_command("locks", "List, inspect, release and break locks",
+                                  {.group = HelpGroup::locks,
+                                   .examples = "gavel locks ls\n"
+                                               "gavel locks show deploy"});
 
-    auto prefix = std::make_shared<std::string>();
-    auto* ls = group->add_subcommand("ls", "List locks");
-    ls->add_option("PREFIX", *prefix, "Prefix of the lock names (default: all locks)");
-    ls->callback([&action, prefix] {
-        action = [prefix](Context& context) { return list_locks(context, *prefix); };
-    });
+    auto& ls = group.add_command("ls", "List locks");
+    ls.add_option("PREFIX", ls.runs(list_locks), "Prefix of the lock names (default: all locks)");
 
-    auto name = std::make_shared<std::string>();
-    auto* show_command = group->add_subcommand("show", "Show the holders and waiters of a lock");
-    show_command->add_option("NAME", *name, "Name of the lock")->required();
-    show_command->callback([&action, name] {
-        action = [name](Context& context) { return show_lock(context, *name); };
-    });
+    auto& show_command = group.add_command("show", "Show the holders and waiters of a lock");
+    show_command.add_argument("NAME", show_command.runs(show_lock), "Name of the lock");
 
-    add_release(*group, action);
-    add_break(*group, action);
+    add_release(group);
+    add_break(group);
+    group
+        .add_command("resume", "End the pause in granting locks that follows a restore",
+                     {.footer = "Run this only when no client from before the restore is still "
+                                "working under a lock."})
+        .runs(resume_locks);
 }
 
 }  // namespace gavel::cli

@@ -1,5 +1,6 @@
 #include "cli/commands/playground.h"
 
+#include <absl/strings/str_split.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
@@ -10,7 +11,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdint>
 #include <fstream>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -18,9 +18,12 @@
 #include <utility>
 #include <vector>
 
-#include "cli/client/api_call.h"
+#include "base/descriptor.h"
+#include "cli/client/client.h"
+#include "cli/command_failure.h"
 #include "cli/common/json.h"
 #include "cli/exit_code.h"
+#include "cli/files/files.h"
 #include "cli/output/render.h"
 #include "cli/process/child.h"
 #include "cli/process/signals.h"
@@ -40,11 +43,11 @@ constexpr milliseconds look_again{50};
 // Ports that nobody used when they were chosen. All are held until the last is found, so that they
 // differ.
 std::vector<int> free_ports(std::size_t count) {
-    std::vector<int> sockets;
+    std::vector<Descriptor> sockets;
     std::vector<int> ports;
     while (ports.size() < count) {
         const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        sockets.push_back(fd);
+        sockets.emplace_back(fd);
         sockaddr_in address{};
         address.sin_family = AF_INET;
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -53,7 +56,6 @@ std::vector<int> free_ports(std::size_t count) {
         if (::bind(fd, generic, length) != 0 || ::getsockname(fd, generic, &length) != 0) break;
         ports.push_back(ntohs(address.sin_port));
     }
-    for (const int fd : sockets) ::close(fd);
     return ports;
 }
 
@@ -65,26 +67,6 @@ std::string last_line(const fs::path& file) {
     }
     return last;
 }
-
-// A directory that goes when this goes.
-class TemporaryDirectory {
-public:
-    TemporaryDirectory() {
-        std::string name = (fs::temp_directory_path() / "gavel-playground-XXXXXX").string();
-        if (::mkdtemp(name.data()) != nullptr) path_ = name;
-    }
-    ~TemporaryDirectory() {
-        std::error_code ignored;
-        if (!path_.empty()) fs::remove_all(path_, ignored);
-    }
-    TemporaryDirectory(const TemporaryDirectory&) = delete;
-    TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
-
-    const fs::path& path() const { return path_; }
-
-private:
-    fs::path path_{};
-};
 
 struct Member {
     std::string name{};
@@ -103,18 +85,16 @@ public:
     Playground& operator=(const Playground&) = delete;
 
     int run(int count) {
-        if (directory_.path().empty() || !choose(count)) {
-            return context_.fail(
+        if (!directory_.exists() || !choose(count)) {
+            throw CommandFailure(
                 std::string(
                     "cannot create a temporary directory or find free ports for the cluster: ") +
                 ::strerror(errno));
         }
-        for (auto& member : members_) {
-            if (const int code = start(member)) return code;
-        }
-        if (const auto code = wait_until_ready()) return *code;
+        for (auto& member : members_) start(member);
+        wait_until_ready();
         announce();
-        if (!context_.out) return context_.fail("cannot write to standard output");
+        if (!context_.out) throw CommandFailure("cannot write to standard output");
         return stay();
     }
 
@@ -134,13 +114,13 @@ private:
         return true;
     }
 
-    int start(Member& member) {
+    void start(Member& member) {
         std::string cluster;
         for (const auto& one : members_) {
             cluster += (cluster.empty() ? "" : ",") + one.name + "=" + one.peer_address;
         }
         // These are meant for a real member of this machine. An empty variable counts as none.
-        std::map<std::string, std::string> variables;
+        Variables variables;
         for (const char* option : {"JOIN",
                                    "CONFIG",
                                    "ADVERTISE",
@@ -163,46 +143,40 @@ private:
                                    "SOCKET",
                                    "REQUIRE_ACCESS",
                                    "FIRST_TOKEN_FILE",
+                                   "FIRST_TOKEN_DIGEST",
                                    "JOIN_TOKEN_FILE",
                                    "AUDIT_FILE",
                                    "AUDIT_REQUIRED"})
-            variables[std::string("GAVELD_") + option] = "";
+            variables[std::string("GAVELD_") + option] = std::nullopt;
         // Not by --socket: a path that is too long for a socket must not keep the member down.
         const fs::path runtime = directory_.path() / (member.name + ".run") / "gavel";
         std::error_code unknown;
         fs::create_directories(runtime, unknown);
         variables["RUNTIME_DIRECTORY"] = runtime.string();
-        const auto child = Child::start(
+        member.process = require(Child::start(
             {.command = {gaveld_.string(), "--name", member.name, "--data-dir",
                          directory_.path() / member.name, "--listen", member.endpoint.authority(),
                          "--peer-listen", member.peer_address, "--initial-cluster", cluster},
              .environment = variables,
              .signal_mask = signals_.mask_before(),
              .signal_when_parent_dies = SIGTERM,
-             .output_file = member.log});
-        if (!child) {
-            context_.fail("cannot run " + gaveld_.string() + ": " +
-                          ::strerror(child.error().error));
-            return child.error().exit_code();
-        }
-        member.process = *child;
-        return 0;
+             .output_file = member.log}));
     }
 
-    // Nothing: all are ready and follow a leader.
-    std::optional<int> wait_until_ready() {
+    // Until all are ready and follow a leader.
+    void wait_until_ready() {
         const auto deadline = Clock::now() + ready_limit;
         for (auto& member : members_) {
             while (!is_ready(member)) {
-                if (const auto signal = next_signal(look_again)) return exit_by_signal(*signal);
-                if (!report_ended()) return exit_error;
+                if (const auto signal = next_signal(look_again))
+                    throw exit_with(exit_by_signal(*signal));
+                if (!report_ended()) throw exit_with(exit_error);
                 if (Clock::now() > deadline) {
-                    return context_.fail(member.name + " did not become ready; last log line: " +
+                    throw CommandFailure(member.name + " did not become ready; last log line: " +
                                          last_line(member.log));
                 }
             }
         }
-        return std::nullopt;
     }
 
     static bool is_ready(const Member& member) {
@@ -237,9 +211,7 @@ private:
             const bool any = std::any_of(members_.begin(), members_.end(), [](const auto& member) {
                 return member.process.has_value();
             });
-            if (!any) {
-                return context_.fail("all members have exited");
-            }
+            if (!any) throw CommandFailure("all members have exited");
         }
     }
 
@@ -263,10 +235,12 @@ private:
             const std::string who =
                 member.name + " (pid " + std::to_string(member.process->pid()) + ")";
             if (*code > 128) {
-                context_.fail(who + " was terminated by signal " + std::to_string(*code - 128));
+                context_.say(who + " was terminated by signal " + std::to_string(*code - 128),
+                             Tone::bad);
             } else {
-                context_.fail(who + " exited with code " + std::to_string(*code) +
-                              "; last log line: " + last_line(member.log));
+                context_.say(who + " exited with code " + std::to_string(*code) +
+                                 "; last log line: " + last_line(member.log),
+                             Tone::bad);
             }
             member.process.reset();
         }
@@ -292,7 +266,7 @@ private:
 
     const Context& context_;
     const fs::path gaveld_;
-    TemporaryDirectory directory_{};
+    TemporaryFolder directory_{fs::temp_directory_path() / "gavel-playground-XXXXXX"};
     SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE, SIGCHLD};
     std::vector<Member> members_{};
 };
@@ -303,12 +277,8 @@ fs::path find_gaveld() {
     std::error_code error;
     std::vector<fs::path> folders{fs::read_symlink("/proc/self/exe", error).parent_path()};
     const char* path = ::getenv("PATH");
-    std::string rest = path == nullptr ? "" : path;
-    while (!rest.empty()) {
-        const auto colon = std::min(rest.find(':'), rest.size());
-        folders.emplace_back(rest.substr(0, colon));
-        rest.erase(0, colon + 1);
-    }
+    for (const auto folder : absl::StrSplit(path == nullptr ? "" : path, ':'))
+        folders.emplace_back(std::string(folder));
     for (const auto& folder : folders) {
         const fs::path candidate = folder / "gaveld";
         if (!folder.empty() && ::access(candidate.c_str(), X_OK) == 0) return candidate;

@@ -1,26 +1,21 @@
 #include <CLI/CLI.hpp>
 #include <array>
 #include <charconv>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <ostream>
 
 #include "base/hex.h"
-#include "cli/arguments/options.h"
-#include "cli/client/api_call.h"
 #include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/output/render.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 namespace {
 
 struct QuotaOptions {
     std::string prefix{};
-    std::optional<std::uint64_t> bytes{};
-    std::optional<std::uint64_t> keys{};
-    std::optional<std::uint64_t> sessions{};
+    bool all = false;
+    nlohmann::json bounds = nlohmann::json::object();  // Null lifts a limit.
 };
 
 std::string quota_target(const std::string& prefix) {
@@ -56,100 +51,79 @@ Column use_column(std::string heading, const std::string& member) {
             }};
 }
 
-int list_quotas(const Context& context) {
-    Client client(context.endpoints);
-    const auto answer = call_json(client, {.target = "/v1/quotas"});
-    if (!answer) return context.fail(answer.error());
-    const Column prefix{"PREFIX", [](const nlohmann::json& quota) {
-                            const std::string text = text_of(quota, "prefix");
-                            return text.empty() ? "(everything)" : text;
-                        }};
-    print_list(context, answer->value("quotas", nlohmann::json::array()),
-               {prefix, use_column("BYTES", "bytes"), use_column("KEYS", "keys"),
-                use_column("SESSIONS", "sessions")},
+void list_quotas(const Context& context) {
+    const auto answer = request(context, {.target = "/v1/quotas"});
+    print_list(context, array_in(answer, "quotas"),
+               {column_or("PREFIX", "prefix", "(everything)"), use_column("BYTES", "bytes"),
+                use_column("KEYS", "keys"), use_column("SESSIONS", "sessions")},
                "prefix");
-    return exit_success;
-}
-
-int change_quota(const Context& context, const Call& call, const std::string& done) {
-    Client client(context.endpoints);
-    const auto answer = call_json(client, call);
-    if (!answer) return context.fail(answer.error());
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, *answer);
-    } else if (context.format == Format::value) {
-        context.out << text_of(*answer, "revision") << '\n';
-    } else {
-        context.out << done << ": revision " << text_of(*answer, "revision") << '\n';
-    }
-    return exit_success;
 }
 
 std::string whose(const std::string& prefix) { return prefix.empty() ? "everything" : prefix; }
 
-int set_quota(const Context& context, const QuotaOptions& options) {
-    nlohmann::json bounds = nlohmann::json::object();
-    if (options.bytes) bounds["bytes"] = *options.bytes;
-    if (options.keys) bounds["keys"] = *options.keys;
-    if (options.sessions) bounds["sessions"] = *options.sessions;
-    return change_quota(context,
-                        {.method = "PUT",
-                         .target = quota_target(options.prefix),
-                         .body = bounds.dump(),
-                         .content_type = "application/json",
-                         .needs_key = true},
-                        "set the quota of " + whose(options.prefix));
+void set_quota(const Context& context, const QuotaOptions& options) {
+    const Call call = write_call("PUT", quota_target(options.prefix), options.bounds.dump());
+    print_change(context, request(context, call), "set the quota of " + whose(options.prefix));
 }
 
-int remove_quota(const Context& context, const QuotaOptions& options) {
-    return change_quota(
-        context, {.method = "DELETE", .target = quota_target(options.prefix), .needs_key = true},
-        "removed the quota of " + whose(options.prefix));
+void remove_quota(const Context& context, const QuotaOptions& options) {
+    const Call call = write_call("DELETE", quota_target(options.prefix));
+    print_change(context, request(context, call), "removed the quota of " + whose(options.prefix));
 }
 
-void add_set(CLI::App& group, Action& action) {
-    auto options = std::make_shared<QuotaOptions>();
-    auto* command = group.add_subcommand("set", "Create or replace a quota");
-    command->add_option("PREFIX", options->prefix, "Key prefix (default: the whole cluster)");
-    command
-        ->add_option_function<std::string>(
-            "--bytes",
-            [options](const std::string& text) {
-                options->bytes = parse_size(text);
-                if (!options->bytes) {
-                    throw CLI::ValidationError(
-                        "--bytes", "'" + text + "' is not a valid size; use a value such as 64MiB");
-                }
-            },
-            "Maximum total size of keys and values, such as 64MiB")
-        ->type_name("SIZE");
-    add_number(*command, "--keys", options->keys, "Maximum number of keys");
-    add_number(*command, "--sessions", options->sessions,
-               "Maximum number of sessions; not allowed with a prefix");
-    command->callback([&action, options] {
-        if (!options->bytes && !options->keys && !options->sessions) {
-            throw CLI::RequiredError("--bytes, --keys or --sessions");
-        }
-        action = [options](Context& context) { return set_quota(context, *options); };
+void add_scope(Command& command, QuotaOptions& options) {
+    auto* prefix = command.add_name("PREFIX", options.prefix, "Key prefix, such as app/");
+    command.add_flag("--all", options.all, "Select the quota of the whole cluster")
+        ->excludes(prefix);
+    // Only the whole cluster has a limit on sessions.
+    command.require_given("PREFIX or --all", [&options] {
+        return !options.prefix.empty() || options.all || options.bounds.contains("sessions");
     });
+}
+
+void add_bound(Command& command, nlohmann::json& bounds, const std::string& name,
+               const std::string& help) {
+    const bool is_size = name == "bytes";
+    const auto read = [&bounds, name, is_size](const std::string& text) {
+        const auto number = parse_size(text);
+        const bool has_unit = text.ends_with('B');
+        if (text != "none" && (!number || (has_unit && !is_size))) {
+            throw CLI::ValidationError(
+                "--" + name, "'" + text + "' is not a valid " +
+                                 (is_size ? "size; use a value such as 64MiB" : "number") +
+                                 ", or none");
+        }
+        bounds[name] = number ? nlohmann::json(*number) : nlohmann::json();
+    };
+    command.add_option_function<std::string>("--" + name, read, help)
+        ->type_name(is_size ? "SIZE|none" : "NUMBER|none");
+}
+
+void add_set(Command& group) {
+    auto& command = group.add_command("set", "Create a quota, or change the given limits of one");
+    auto& options = command.runs(set_quota);
+    command.require_given("--bytes, --keys or --sessions",
+                          [&options] { return !options.bounds.empty(); });
+    add_scope(command, options);
+    add_bound(command, options.bounds, "bytes",
+              "Maximum total size of keys and values, such as 64MiB");
+    add_bound(command, options.bounds, "keys", "Maximum number of keys");
+    add_bound(command, options.bounds, "sessions",
+              "Maximum number of sessions; not allowed with a prefix");
 }
 
 }  // namespace
 
-void add_quota_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("quota", "Manage quotas on size, keys and sessions");
-    group->require_subcommand(1);
-    group->add_subcommand("ls", "List quotas and their usage")->callback([&action] {
-        action = list_quotas;
-    });
-    add_set(*group, action);
+void add_quota_commands(Command& app) {
+    auto& group = app.add_command("quota", "Manage quotas on size, keys and sessions",
+                                  {.group = HelpGroup::data,
+                                   .examples = "gavel quota set app/ --bytes 64MiB --keys 10000\n"
+                                               "gavel quota ls"});
+    group.add_command("ls", "List quotas and their usage").runs(list_quotas);
+    add_set(group);
 
-    auto options = std::make_shared<QuotaOptions>();
-    auto* rm = group->add_subcommand("rm", "Remove a quota");
-    rm->add_option("PREFIX", options->prefix, "Key prefix (default: the whole cluster)");
-    rm->callback([&action, options] {
-        action = [options](Context& context) { return remove_quota(context, *options); };
-    });
+    auto& rm = group.add_command("rm", "Remove a quota");
+    add_scope(rm, rm.runs(remove_quota));
 }
 
 }  // namespace gavel::cli

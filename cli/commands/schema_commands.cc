@@ -1,15 +1,12 @@
-#include <CLI/CLI.hpp>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
 #include "base/hex.h"
-#include "cli/client/api_call.h"
 #include "cli/commands.h"
-#include "cli/common/complaint.h"
 #include "cli/exit_code.h"
-#include "cli/files/saved_json.h"
+#include "cli/files/files.h"
 #include "cli/output/render.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 namespace {
@@ -24,75 +21,37 @@ std::string schema_target(const std::string& prefix) {
     return "/v1/schemas/" + percent_encode(prefix);
 }
 
-int list_schemas(const Context& context) {
-    Client client(context.endpoints);
-    const auto answer = call_json(client, {.target = "/v1/schemas"});
-    if (!answer) return context.fail(answer.error());
-    print_list(context, answer->value("schemas", nlohmann::json::array()),
+void list_schemas(const Context& context) {
+    const auto answer = request(context, {.target = "/v1/schemas"});
+    print_list(context, array_in(answer, "schemas"),
                {column("PREFIX", "prefix"), column("REVISION", "revision"),
                 column("BYTES", "bytes"), column("SET", "set_at")},
                "prefix");
-    return exit_success;
 }
 
-int get_schema(const Context& context, const SchemaOptions& options) {
-    Client client(context.endpoints);
-    const Call call{.target = schema_target(options.prefix)};
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        const auto schema = call_json(client, call);
-        if (!schema) return context.fail(schema.error());
-        print_json(context, *schema);
-        return exit_success;
-    }
-    const auto answer = client.call(call);
-    if (!answer) return context.fail(answer.error());
-    context.out << answer->body;
-    if (context.out_is_terminal && !answer->body.ends_with('\n')) context.out << '\n';
-    return exit_success;
+void get_schema(const Context& context, const std::string& prefix) {
+    const Call call{.target = schema_target(prefix)};
+    if (context.prints_json()) return print_json(context, request(context, call));
+    print_bytes(context, require(context.client().call(call)).body);
 }
 
-int print_schema_change(const Context& context, const nlohmann::json& answer,
-                        const std::string& done) {
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, answer);
-    } else if (context.format == Format::value) {
-        context.out << text_of(answer, "revision") << '\n';
-    } else {
-        context.out << done << ": revision " << text_of(answer, "revision") << '\n';
-    }
-    return exit_success;
+void set_schema(const Context& context, const SchemaOptions& options) {
+    const Call call =
+        write_call("PUT", schema_target(options.prefix) + (options.force ? "?force=true" : ""),
+                   read_saved_json(options.file), "application/schema+json");
+    print_change(context, request(context, call), "set the schema of " + options.prefix);
 }
 
-int set_schema(const Context& context, const SchemaOptions& options) {
-    Complaint complaint;
-    const auto text = read_saved_json(options.file, complaint);
-    if (!text) {
-        return context.fail(complaint.text);
-    }
-    Client client(context.endpoints);
-    const auto answer = call_json(
-        client, {.method = "PUT",
-                 .target = schema_target(options.prefix) + (options.force ? "?force=true" : ""),
-                 .body = *text,
-                 .content_type = "application/schema+json",
-                 .needs_key = true});
-    if (!answer) return context.fail(answer.error());
-    return print_schema_change(context, *answer, "set the schema of " + options.prefix);
-}
-
-int remove_schema(const Context& context, const SchemaOptions& options) {
-    Client client(context.endpoints);
-    const auto answer = call_json(
-        client, {.method = "DELETE", .target = schema_target(options.prefix), .needs_key = true});
-    if (!answer) return context.fail(answer.error());
-    return print_schema_change(context, *answer, "removed the schema of " + options.prefix);
+void remove_schema(const Context& context, const std::string& prefix) {
+    const Call call = write_call("DELETE", schema_target(prefix));
+    print_change(context, request(context, call), "removed the schema of " + prefix);
 }
 
 // One line for each reason, under the key.
 nlohmann::json reasons_of(const nlohmann::json& answer) {
     auto reasons = nlohmann::json::array();
-    for (const auto& conflict : answer.value("conflicts", nlohmann::json::array())) {
-        for (auto reason : conflict.value("violations", nlohmann::json::array())) {
+    for (const auto& conflict : array_in(answer, "conflicts")) {
+        for (auto reason : array_in(conflict, "violations")) {
             reason["key"] = text_of(conflict, "key");
             reasons.push_back(std::move(reason));
         }
@@ -101,87 +60,68 @@ nlohmann::json reasons_of(const nlohmann::json& answer) {
 }
 
 // Of a schema from a file, or of the one that is set.
-int check(const Context& context, const SchemaOptions& options) {
-    Client client(context.endpoints);
-    std::string schema;
-    if (options.file.empty()) {
-        const auto present = client.call({.target = schema_target(options.prefix)});
-        if (!present) return context.fail(present.error());
-        schema = present->body;
-    } else {
-        Complaint complaint;
-        const auto text = read_saved_json(options.file, complaint);
-        if (!text) {
-            return context.fail(complaint.text);
-        }
-        schema = *text;
+int check_schema(const Context& context, const SchemaOptions& options) {
+    const Call read{.target = schema_target(options.prefix)};
+    const std::string schema = options.file.empty() ? require(context.client().call(read)).body
+                                                    : read_saved_json(options.file);
+    const auto answer = request(context, {.method = "PUT",
+                                          .target = schema_target(options.prefix) + "?check=true",
+                                          .body = schema,
+                                          .content_type = "application/schema+json"});
+    if (!options.file.empty() && text_of(answer, "keys_checked") == "0" &&
+        !context.client().call(read)) {
+        throw CommandFailure(
+            "nothing to check: there is no key or schema for the prefix '" + options.prefix + "'",
+            exit_not_found);
     }
-    const auto answer = call_json(client, {.method = "PUT",
-                                           .target = schema_target(options.prefix) + "?check=true",
-                                           .body = schema,
-                                           .content_type = "application/schema+json"});
-    if (!answer) return context.fail(answer.error());
-    const auto reasons = reasons_of(*answer);
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, *answer);
+    const auto reasons = reasons_of(answer);
+    if (context.prints_json()) {
+        print_json(context, answer);
     } else if (context.format == Format::value) {
-        print_list(context, answer->value("conflicts", nlohmann::json::array()), {}, "key");
+        print_list(context, array_in(answer, "conflicts"), {}, "key");
     } else if (!reasons.empty()) {
         print_list(context, reasons,
                    {column("KEY", "key"), column("AT", "pointer"), column("REASON", "reason")},
                    "key");
     }
-    const bool is_complete = answer->value("complete", true);
+    const bool is_complete = answer.value("complete", true);
     if (!is_complete) context.say("the check is incomplete: not all keys were checked");
     if (context.format == Format::table && reasons.empty()) {
-        context.out << text_of(*answer, "keys_checked") << " keys match the schema\n";
+        context.out << text_of(answer, "keys_checked") << " keys match the schema\n";
     }
     return reasons.empty() && is_complete ? exit_success : exit_error;
 }
 
-using Run = int (*)(const Context&, const SchemaOptions&);
-
-struct Command {
-    const char* name{};
-    const char* help{};
-    const char* file{};  // Its help; null: takes none.
-    bool needs_file{};
-    Run run{};
-};
-
-void add_command(CLI::App& group, Action& action, const Command& which) {
-    auto options = std::make_shared<SchemaOptions>();
-    auto* command = group.add_subcommand(which.name, which.help);
-    command->add_option("PREFIX", options->prefix, "Key prefix that the schema applies to")
-        ->required();
-    if (which.file != nullptr) {
-        command->add_option("FILE", options->file, which.file)->required(which.needs_file);
-    }
-    if (which.run == set_schema) {
-        command->add_flag("--force", options->force,
-                          "Set the schema even if existing values violate it");
-    }
-    command->callback([&action, options, run = which.run] {
-        action = [options, run](Context& context) { return run(context, *options); };
-    });
+void add_schema_prefix(Command& command, std::string& prefix) {
+    command.add_argument("PREFIX", prefix, "Key prefix that the schema applies to");
 }
 
 }  // namespace
 
-void add_schema_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("schema", "Manage JSON Schemas that validate values");
-    group->require_subcommand(1);
-    group->add_subcommand("ls", "List the schemas")->callback([&action] { action = list_schemas; });
-    for (const auto& command :
-         {Command{"get", "Print a schema", nullptr, false, get_schema},
-          Command{"set", "Set a schema", "JSON Schema file, or '-' for standard input", true,
-                  set_schema},
-          Command{"rm", "Remove a schema", nullptr, false, remove_schema},
-          Command{"check", "List the values that violate a schema",
-                  "JSON Schema file, or '-' for standard input (default: the current schema)",
-                  false, check}}) {
-        add_command(*group, action, command);
-    }
+void add_schema_commands(Command& app) {
+    auto& group = app.add_command("schema", "Manage JSON Schemas that validate values",
+                                  {.group = HelpGroup::data,
+                                   .examples = "gavel schema check app/ schema.json\n"
+                                               "gavel schema set app/ schema.json"});
+    group.add_command("ls", "List the schemas").runs(list_schemas);
+
+    auto& get = group.add_command("get", "Print a schema");
+    add_schema_prefix(get, get.runs(get_schema));
+
+    auto& set = group.add_command("set", "Set a schema");
+    auto& setting = set.runs(set_schema);
+    add_schema_prefix(set, setting.prefix);
+    set.add_argument("FILE", setting.file, "JSON Schema file, or '-' for standard input");
+    set.add_flag("--force", setting.force, "Set the schema even if existing values violate it");
+
+    auto& rm = group.add_command("rm", "Remove a schema");
+    add_schema_prefix(rm, rm.runs(remove_schema));
+
+    auto& check = group.add_command("check", "List the values that violate a schema");
+    auto& checking = check.runs(check_schema);
+    add_schema_prefix(check, checking.prefix);
+    check.add_option("FILE", checking.file,
+                     "JSON Schema file, or '-' for standard input (default: the current schema)");
 }
 
 }  // namespace gavel::cli

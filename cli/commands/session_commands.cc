@@ -1,16 +1,16 @@
-#include <CLI/CLI.hpp>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ostream>
 
 #include "base/hex.h"
-#include "cli/arguments/options.h"
+#include "base/text_format.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/common/duration.h"
-#include "cli/exit_code.h"
+#include "cli/lock/handover.h"
 #include "cli/output/render.h"
+#include "cli/process/warden.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 
@@ -24,24 +24,14 @@ struct NewOptions {
 };
 
 std::string joined_names(const nlohmann::json& session, const char* member) {
-    std::string text;
-    std::size_t shown = 0;
-    for (const auto& name : session.value(member, nlohmann::json::array())) {
-        if (name.is_string()) text += (text.empty() ? "" : ", ") + name.get<std::string>();
-        ++shown;
-    }
+    const auto names = texts_in(session, member);
+    const std::string text = join_list(names);
+    const std::size_t shown = names.size();
     const auto count = session.value(std::string(member) + "_count", shown);
     return count > shown ? text + " and " + std::to_string(count - shown) + " more" : text;
 }
 
-void print_session(const Context& context, const nlohmann::json& session) {
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        return print_json(context, session);
-    }
-    if (context.format == Format::value) {
-        context.out << text_of(session, "id") << '\n';
-        return;
-    }
+void print_session_table(const Context& context, const nlohmann::json& session) {
     Table table({"SESSION", text_of(session, "id")});
     for (const char* member :
          {"name", "ttl", "expires_in", "leader_start", "lock_delay", "created_at"}) {
@@ -54,7 +44,12 @@ void print_session(const Context& context, const nlohmann::json& session) {
     table.print(context);
 }
 
-int create(const Context& context, const NewOptions& options) {
+void print_session(const Context& context, const nlohmann::json& session) {
+    print_result(context, session, text_of(session, "id"),
+                 [&] { print_session_table(context, session); });
+}
+
+void create(const Context& context, const NewOptions& options) {
     nlohmann::json body = nlohmann::json::object();
     if (!options.name.empty()) body["name"] = options.name;
     if (options.ttl) body["ttl"] = format_duration(*options.ttl);
@@ -63,22 +58,16 @@ int create(const Context& context, const NewOptions& options) {
         const auto equals = pair.find('=');
         body["metadata"][pair.substr(0, equals)] = pair.substr(equals + 1);
     }
-    if (const auto failure = check_utf8(body)) return context.fail(*failure);
-    Client client(context.endpoints);
-    const auto session = call_json(client, create_session_call(body));
-    if (!session) return context.fail(session.error());
-    print_session(context, *session);
-    return exit_success;
+    check_utf8(body);
+    print_session(context, request(context, create_session_call(body)));
 }
 
-int list_sessions(const Context& context) {
-    Client client(context.endpoints);
-    const auto sessions = fetch_all(client, "/v1/sessions?", "sessions");
-    if (!sessions) return context.fail(sessions.error());
+void list_sessions(const Context& context) {
+    const auto sessions = require(fetch_all(context.client(), "/v1/sessions?", "sessions"));
     const auto names = [](const char* member) {
         return [member](const nlohmann::json& session) { return joined_names(session, member); };
     };
-    print_list(context, *sessions,
+    print_list(context, sessions,
                {column("SESSION", "id"),
                 column("NAME", "name"),
                 {"TTL",
@@ -89,88 +78,109 @@ int list_sessions(const Context& context) {
                 {"HOLDS", names("held")},
                 {"WAITS FOR", names("waiting")}},
                "id");
-    return exit_success;
 }
 
-int show_session(const Context& context, const std::string& id) {
-    Client client(context.endpoints);
-    const auto session = call_json(client, {.target = "/v1/sessions/" + percent_encode(id)});
-    if (!session) return context.fail(session.error());
-    print_session(context, *session);
-    return exit_success;
+void show_session(const Context& context, const std::string& id) {
+    print_session(context, request(context, {.target = "/v1/sessions/" + percent_encode(id)}));
 }
 
-int keep(const Context& context, const std::string& id) {
-    Client client(context.endpoints);
-    const auto answer = call_json(
-        client, {.method = "POST", .target = "/v1/sessions/" + percent_encode(id) + "/keepalive"});
-    if (!answer) return context.fail(answer.error());
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, *answer);
-    } else if (context.format == Format::value) {
-        context.out << text_of(*answer, "expires_in") << '\n';
-    } else {
-        context.out << "session " << id << " expires in " << text_of(*answer, "expires_in") << '\n';
-    }
-    return exit_success;
+void keep(const Context& context, const std::string& id) {
+    const auto answer = request(
+        context, {.method = "POST", .target = "/v1/sessions/" + percent_encode(id) + "/keepalive"});
+    const std::string left = text_of(answer, "expires_in");
+    print_result(context, answer, left, "session " + id + " expires in " + left);
 }
 
-int end(const Context& context, const std::string& id) {
-    Client client(context.endpoints);
-    // Without a key, a repeat after a lost answer would find no such session.
+// Without `force`, this is the close by the owner.
+Result<HttpResponse, Failure> send_end(Client& client, const std::string& id,
+                                       const std::string& force) {
     Call call = end_session_call(id);
-    call.needs_key = true;
-    const auto answer = client.call(call);
-    if (!answer) return context.fail(answer.error());
-    if (context.format == Format::table) context.out << "ended session " << id << '\n';
-    return exit_success;
+    if (!force.empty()) call.target += '?' + force;
+    call.needs_key = true;  // Otherwise, a repeat after a lost response would find no such session.
+    return client.call(call);
 }
 
-void add_new(CLI::App& group, Action& action) {
+// A member of 0.3.0 can ask a session to stop only through one of its locks.
+Result<HttpResponse, Failure> end_at_older_member(const Context& context, const std::string& id,
+                                                  EndingOptions options) {
+    if (options.immediately) return send_end(context.client(), id, "");
+    const auto session =
+        call_json(context.client(), {.target = "/v1/sessions/" + percent_encode(id)});
+    if (!session) return session.error();
+    const auto held = session->value("held", std::vector<std::string>());
+    if (held.empty()) return send_end(context.client(), id, "");
+    if (options.note.reason.empty()) options.note.reason = "gavel session end";
+    Call call = release_lock_call(held.front(), id);
+    call.target += '&' + force_query(context, options);
+    call.needs_key = true;
+    return context.client().call(call);
+}
+
+struct EndOptions : EndingOptions {
+    std::string id{};
+};
+
+void end_session(const Context& context, const EndOptions& options) {
+    const std::string& id = options.id;
+    const bool is_own = id == context.held_session;
+    auto answer = send_end(context.client(), id, is_own ? "" : force_query(context, options));
+    if (!answer && answer.error().code == "unknown-parameter" && !is_own)
+        answer = end_at_older_member(context, id, options);
+    if (!answer) throw CommandFailure(answer.error());
+    if (flag_in(parse_json(answer->body), "asked")) {
+        await_session_handover(context, id);
+    } else if (is_own) {
+        Warden::report_release(id);
+    }
+    if (context.format == Format::table) context.out << "ended session " << id << '\n';
+}
+
+void add_new(Command& group) {
     using std::chrono::hours;
     using std::chrono::seconds;
-    auto options = std::make_shared<NewOptions>();
-    auto* command = group.add_subcommand("new", "Create a session");
-    command->add_option("--name", options->name, "Name to show in listings");
-    add_duration(*command, "--ttl", options->ttl,
-                 "Time after which the session expires without a keep-alive", seconds{1},
-                 hours{24});
-    add_duration(*command, "--lock-delay", options->lock_delay,
-                 "How long the session's locks stay unavailable after it expires", seconds{0},
-                 seconds{60});
-    command->add_option("--metadata", options->metadata, "Metadata as NAME=VALUE; repeatable")
-        ->allow_extra_args(false)
+    auto& command = group.add_command("new", "Create a session");
+    auto& options = command.runs(create);
+    command.add_option("--name", options.name, "Name to show in listings");
+    command.add_duration("--ttl", options.ttl,
+                         "Time after which the session expires without a keep-alive", seconds{1},
+                         hours{24});
+    command.add_duration("--lock-delay", options.lock_delay,
+                         "How long the session's locks stay unavailable after it expires",
+                         seconds{0}, seconds{60});
+    command.add_list("--metadata", options.metadata, "Metadata as NAME=VALUE; repeatable")
         ->check([](const std::string& pair) {
             const auto equals = pair.find('=');
             const bool good = equals != std::string::npos && equals > 0;
             return good ? std::string() : "'" + pair + "' is not in the form NAME=VALUE";
         });
-    command->callback([&action, options] {
-        action = [options](Context& context) { return create(context, *options); };
-    });
 }
 
-void add_by_id(CLI::App& group, Action& action, const std::string& name, const std::string& help,
-               int (*run)(const Context&, const std::string&)) {
-    auto id = std::make_shared<std::string>();
-    auto* command = group.add_subcommand(name, help);
-    command->add_option("ID", *id, "Session ID")->required();
-    command->callback(
-        [&action, id, run] { action = [id, run](Context& context) { return run(context, *id); }; });
+void add_end(Command& group) {
+    auto& command = group.add_command(
+        "end", "End a session and release its locks",
+        {.footer = "If the session holds a lock and is not $GAVEL_SESSION, this asks its client to "
+                   "stop,\n"
+                   "and waits until the client has released its locks or its TTL has expired."});
+    auto& options = command.runs(end_session);
+    command.add_argument("ID", options.id, "Session ID");
+    add_ending_options(command, options);
 }
 
 }  // namespace
 
-void add_session_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("session", "Create, list, renew and end sessions");
-    group->require_subcommand(1);
-    add_new(*group, action);
-    group->add_subcommand("ls", "List the sessions")->callback([&action] {
-        action = list_sessions;
-    });
-    add_by_id(*group, action, "show", "Show one session", show_session);
-    add_by_id(*group, action, "keep", "Renew a session by sending one keep-alive", keep);
-    add_by_id(*group, action, "end", "End a session and release its locks", end);
+void add_session_commands(Command& app) {
+    auto& group = app.add_command("session", "Create, list, renew and end sessions",
+                                  {.group = HelpGroup::locks,
+                                   .examples = "gavel session new --ttl 30s -o value\n"
+                                               "gavel put nodes/web-1 up --session s12\n"
+                                               "gavel session keep s12"});
+    add_new(group);
+    group.add_command("ls", "List the sessions").runs(list_sessions);
+    auto& show = group.add_command("show", "Show one session");
+    show.add_argument("ID", show.runs(show_session), "Session ID");
+    auto& renew = group.add_command("keep", "Renew a session by sending one keep-alive");
+    renew.add_argument("ID", renew.runs(keep), "Session ID");
+    add_end(group);
 }
 
 }  // namespace gavel::cli

@@ -3,20 +3,17 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ostream>
 
-#include "cli/arguments/options.h"
 #include "cli/commands.h"
 #include "cli/commands/top.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
-#include "cli/output/terminal_filter.h"
+#include "cli/output/streams.h"
 #include "cli/process/signals.h"
 
 namespace gavel::cli {
@@ -114,7 +111,7 @@ private:
     }
 
     int nobody() const {
-        for (const auto& asked : now_.asked) context_.fail(asked.error, asked.distinct_code());
+        for (const auto& asked : now_.asked) context_.report(asked.failure());
         return exit_error;
     }
 
@@ -143,9 +140,7 @@ private:
                                       : "no member is responding; retrying"}});
         }
         const TopView view = view_of(before_, now_, apart_);
-        if (context_.format == Format::json || context_.format == Format::jsonl) {
-            return print_json(context_, row_json(view));
-        }
+        if (context_.prints_json()) return print_json(context_, row_json(view));
         if (context_.format == Format::value) {
             for (const auto& row : view.rows) context_.out << row.name << ' ' << row.role << '\n';
             return;
@@ -190,17 +185,15 @@ private:
 
 }  // namespace
 
-void add_top_command(CLI::App& app, Action& action) {
-    auto options = std::make_shared<TopOptions>();
-    auto* command = app.add_subcommand("top", "Show live activity of all members");
-    add_duration(*command, "--interval", options->interval, "Refresh interval (default: 1s)",
-                 milliseconds{100}, std::chrono::hours{1});
-    command->add_flag(
-        "--once", options->once,
+void add_top_command(Command& app) {
+    auto& command = app.add_command("top", "Show live activity of all members",
+                                    {.group = HelpGroup::monitoring, .listed_before = "ready"});
+    auto& options = command.runs<Top, TopOptions>();
+    command.add_duration("--interval", options.interval, "Refresh interval (default: 1s)",
+                         milliseconds{100}, std::chrono::hours{1});
+    command.add_flag(
+        "--once", options.once,
         "Measure for one interval, print the result and exit (the default without a terminal)");
-    command->callback([&action, options] {
-        action = [options](Context& context) { return Top(context, *options).run(); };
-    });
 }
 
 }  // namespace gavel::cli

@@ -1,15 +1,12 @@
-#include <CLI/CLI.hpp>
-#include <memory>
 #include <nlohmann/json.hpp>
 
-#include "cli/arguments/author.h"
-#include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/commands/guard.h"
-#include "cli/common/text.h"
+#include "cli/commands/key_calls.h"
 #include "cli/exit_code.h"
-#include "cli/files/saved_json.h"
+#include "cli/files/files.h"
 #include "cli/output/render.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 
@@ -17,8 +14,7 @@ namespace {
 
 struct TransactionOptions {
     std::string file{};
-    GuardOptions guard{};
-    Note note{};
+    WriteOptions write{};
 };
 
 // What an operation did, for a person.
@@ -35,57 +31,47 @@ void print_table(const Context& context, const nlohmann::json& answer, bool succ
     if (!succeeded) context.out << ", because if[" << text_of(answer, "failed") << "] is false";
     context.out << '\n';
     Table table({"OPERATION", "KEY", "RESULT"});
-    bool any = false;
-    for (const auto& each : answer.value("results", nlohmann::json::array())) {
+    const auto results = array_in(answer, "results");
+    for (const auto& each : results) {
         for (const auto& [operation, result] : each.items()) {
             table.add({operation, text_of(result, "key"), result_of(operation, result)});
-            any = true;
         }
     }
-    if (any) table.print(context);
-    context.out.flush();
+    if (!results.empty()) table.print(context);
 }
 
 int transact(const Context& context, const TransactionOptions& options) {
-    Call call{.method = "POST", .target = "/v1/transactions", .needs_key = true};
-    if (const auto refused = add_guard(call, options.guard, context)) return *refused;
-    Complaint complaint;
-    const auto body = read_saved_json(options.file, complaint);
-    if (!body) {
-        return context.fail(complaint.text);
+    Call call = write_call("POST", std::string("/v1/transactions?") + exact_values);
+    apply_write_options(call, options.write, context);
+    call.body = read_saved_json(options.file);
+    auto answer = request(context, call);
+    if (answer.contains("results")) {
+        for (auto& result : answer["results"]) {
+            if (result.contains("get")) add_readable_value(result["get"]);
+        }
     }
-    Client client(context.endpoints);
-    call.body = *body;
-    add_note(call, context, options.note);
-    const auto answer = call_json(client, call);
-    if (!answer) return context.fail(answer.error());
 
-    const bool succeeded = text_of(*answer, "succeeded") == "true";
-    if (context.format == Format::table) {
-        print_table(context, *answer, succeeded);
-    } else if (context.format == Format::value) {
-        context.out << text_of(*answer, "revision") << std::endl;
-    } else {
-        print_json(context, *answer);
-    }
+    const bool succeeded = text_of(answer, "succeeded") == "true";
+    print_result(context, answer, text_of(answer, "revision"),
+                 [&] { print_table(context, answer, succeeded); });
     return succeeded ? exit_success : exit_else;
 }
 
 }  // namespace
 
-void add_transaction_command(CLI::App& app, Action& action) {
-    auto options = std::make_shared<TransactionOptions>();
-    auto* command =
-        app.add_subcommand("txn", "Run an atomic transaction of conditions, reads and writes");
-    command
-        ->add_option("FILE", options->file,
-                     "JSON file in the format of POST /v1/transactions, or '-' for standard input")
-        ->required();
-    add_guard_options(*command, options->guard);
-    add_note_options(*command, options->note);
-    command->callback([&action, options] {
-        action = [options](Context& context) { return transact(context, *options); };
-    });
+void add_transaction_command(Command& app) {
+    auto& command = app.add_command(
+        "txn", "Run an atomic transaction of conditions, reads and writes",
+        {.group = HelpGroup::keys,
+         .examples = "gavel txn transaction.json",
+         .manual = "If all conditions in \"if\" are true, the operations in \"then\" run; "
+                   "otherwise those in \"else\" run. The operations are applied atomically at one "
+                   "revision. The exit code is 0 for \"then\" and 1 for \"else\"."});
+    auto& options = command.runs(transact);
+    command.add_argument(
+        "FILE", options.file,
+        "JSON file in the format of POST /v1/transactions, or '-' for standard input");
+    add_write_options(command, options.write);
 }
 
 }  // namespace gavel::cli

@@ -1,23 +1,20 @@
 // `gavel wait` blocks until the cluster, a key or a lock meets a condition.
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 
 #include "base/hex.h"
-#include "cli/arguments/options.h"
+#include "base/text_format.h"
 #include "cli/client/client.h"
+#include "cli/command_failure.h"
 #include "cli/commands.h"
 #include "cli/common/duration.h"
 #include "cli/common/json.h"
 #include "cli/doctor/diagnosis.h"
 #include "cli/exit_code.h"
 #include "cli/output/holders.h"
-#include "cli/output/render.h"
 
 namespace gavel::cli {
 namespace {
@@ -42,23 +39,23 @@ using CheckResult = Result<Observation, Failure>;
 class Waiter {
 public:
     Waiter(const Context& context, std::optional<milliseconds> timeout)
-        : context_(context), client_(context.endpoints), timeout_(timeout) {}
+        : context_(context), client_(context.client()), timeout_(timeout) {}
 
     // Repeats `check` until the condition is met. `watched` is the query of a watch on what it
     // checks, or empty if there is none.
-    int until(const std::string& watched, const std::function<CheckResult()>& check) {
+    void until(const std::string& watched, const std::function<CheckResult()>& check) {
         for (;;) {
             // The position is read before the check, so that no change is missed between the two.
             const std::string position = has_checked_ ? position_now(watched) : "";
             const bool is_first = !std::exchange(has_checked_, true);
             const CheckResult observed = check();
-            if (observed && observed->unmet.empty()) return exit_success;
-            if (!observed && !observed.error().retryable) return context_.fail(observed.error());
+            if (observed && observed->unmet.empty()) return;
+            if (!observed && !observed.error().retryable) throw CommandFailure(observed.error());
             if (left() == 0ms) {
-                context_.say("timed out after " + format_duration(timeout_.value_or(0ms)) + ": " +
-                                 (observed ? observed->unmet : describe(observed.error())),
-                             Tone::bad);
-                return exit_timed_out;
+                const std::string why = observed ? observed->unmet : describe(observed.error());
+                throw exit_with(
+                    exit_timed_out,
+                    "timed out after " + format_duration(timeout_.value_or(0ms)) + ": " + why);
             }
             if (!observed && reported_codes_.insert(observed.error().code).second)
                 context_.say("waiting: " + describe(observed.error()));
@@ -120,7 +117,7 @@ private:
     }
 
     const Context& context_;
-    Client client_;
+    Client& client_;
     std::optional<milliseconds> timeout_;
     Clock::time_point started_at_ = Clock::now();
     bool has_checked_ = false;
@@ -171,9 +168,7 @@ CheckResult check_cluster_condition(const Context& context, Waiter& waiter,
 
 std::uint64_t revision_of_tag(std::string_view etag) {
     etag.remove_prefix(std::min(etag.find('"') + 1, etag.size()));
-    std::uint64_t revision = 0;
-    std::from_chars(etag.data(), etag.data() + etag.size(), revision);
-    return revision;
+    return parse_integer(etag.substr(0, etag.find('"'))).value_or(0);
 }
 
 CheckResult check_key_condition(Waiter& waiter, const WaitOptions& options) {
@@ -205,74 +200,71 @@ CheckResult check_lock_condition(Waiter& waiter, const WaitOptions& options) {
     return Observation{.unmet = options.name + " is in its lock-delay", .changes_silently = true};
 }
 
-CLI::App* add_wait(CLI::App& group, const std::string& name, const std::string& help,
-                   WaitOptions& options) {
-    auto* command = group.add_subcommand(name, help);
-    add_duration(*command, "--timeout", options.timeout,
-                 "Exit with 124 after this time; 0s checks once");
-    return command;
+void wait_for_cluster(const Context& context, const WaitOptions& options) {
+    Waiter waiter(context, options.timeout);
+    waiter.until("", [&] { return check_cluster_condition(context, waiter, options); });
 }
 
-void add_wait_for_cluster(CLI::App& group, Action& action) {
-    auto options = std::make_shared<WaitOptions>();
-    auto* command = add_wait(group, "cluster", "Wait until the cluster is ready", *options);
-    add_number(*command, "--voters", options->voters,
-               "Also wait until this many voters are up and have caught up", 1);
-    command->add_flag("--healthy", options->healthy,
-                      "Also wait until gavel doctor finds no problems");
-    command->callback([&action, options] {
-        action = [options](Context& context) {
-            Waiter waiter(context, options->timeout);
-            return waiter.until("",
-                                [&] { return check_cluster_condition(context, waiter, *options); });
-        };
-    });
+void wait_for_key(const Context& context, const WaitOptions& options) {
+    Waiter waiter(context, options.timeout);
+    waiter.until("key=" + percent_encode(options.name),
+                 [&] { return check_key_condition(waiter, options); });
 }
 
-void add_wait_for_key(CLI::App& group, Action& action) {
-    auto options = std::make_shared<WaitOptions>();
-    auto* command = add_wait(group, "key", "Wait until a key exists", *options);
-    add_name(*command, "KEY", options->name, "Key to wait for")->required();
-    auto* value = command->add_option_function<std::string>(
-        "--value", [options](const std::string& text) { options->value = text; },
+void wait_for_lock_state(const Context& context, const WaitOptions& options) {
+    Waiter waiter(context, options.timeout);
+    waiter.until("locks=" + percent_encode(options.name),
+                 [&] { return check_lock_condition(waiter, options); });
+}
+
+void add_wait_timeout(Command& command, WaitOptions& options) {
+    command.add_duration("--timeout", options.timeout,
+                         "Exit with 124 after this time; 0s checks once");
+}
+
+void add_wait_for_cluster(Command& group) {
+    auto& command = group.add_command("cluster", "Wait until the cluster is ready",
+                                      {.reach = Reach::given_members});
+    auto& options = command.runs(wait_for_cluster);
+    add_wait_timeout(command, options);
+    command.add_number("--voters", options.voters,
+                       "Also wait until this many voters are up and have caught up", 1);
+    command.add_flag("--healthy", options.healthy,
+                     "Also wait until gavel doctor finds no problems");
+}
+
+void add_wait_for_key(Command& group) {
+    auto& command = group.add_command("key", "Wait until a key exists");
+    auto& options = command.runs(wait_for_key);
+    add_wait_timeout(command, options);
+    command.add_name("KEY", options.name, "Key to wait for")->required();
+    auto* value = command.add_option_function<std::string>(
+        "--value", [&options](const std::string& text) { options.value = text; },
         "Also wait until the key has exactly this value");
-    auto* after = add_number(*command, "--after", options->after,
-                             "Also wait until the key has been written after this revision");
-    command->add_flag("--absent", options->absent, "Wait until the key does not exist instead")
+    auto* after = command.add_number(
+        "--after", options.after, "Also wait until the key has been written after this revision");
+    command.add_flag("--absent", options.absent, "Wait until the key does not exist instead")
         ->excludes(value, after);
-    command->callback([&action, options] {
-        action = [options](Context& context) {
-            Waiter waiter(context, options->timeout);
-            return waiter.until("key=" + percent_encode(options->name),
-                                [&] { return check_key_condition(waiter, *options); });
-        };
-    });
 }
 
-void add_wait_for_lock(CLI::App& group, Action& action) {
-    auto options = std::make_shared<WaitOptions>();
-    auto* command =
-        add_wait(group, "lock", "Wait until a lock is free, without acquiring it", *options);
-    add_name(*command, "NAME", options->name, "Name of the lock")->required();
-    command->add_flag("--held", options->held, "Wait until the lock is held instead");
-    command->callback([&action, options] {
-        action = [options](Context& context) {
-            Waiter waiter(context, options->timeout);
-            return waiter.until("locks=" + percent_encode(options->name),
-                                [&] { return check_lock_condition(waiter, *options); });
-        };
-    });
+void add_wait_for_lock(Command& group) {
+    auto& command = group.add_command("lock", "Wait until a lock is free, without acquiring it");
+    auto& options = command.runs(wait_for_lock_state);
+    add_wait_timeout(command, options);
+    command.add_name("NAME", options.name, "Name of the lock")->required();
+    command.add_flag("--held", options.held, "Wait until the lock is held instead");
 }
 
 }  // namespace
 
-void add_wait_commands(CLI::App& app, Action& action) {
-    auto* group =
-        app.add_subcommand("wait", "Wait for a condition on the cluster, a key or a lock");
-    group->require_subcommand(1);
-    add_wait_for_cluster(*group, action);
-    add_wait_for_key(*group, action);
-    add_wait_for_lock(*group, action);
+void add_wait_commands(Command& app) {
+    auto& group = app.add_command("wait", "Wait for a condition on the cluster, a key or a lock",
+                                  {.group = HelpGroup::monitoring,
+                                   .examples = "gavel wait cluster --voters 3 --timeout 1m\n"
+                                               "gavel wait key app/state --value ready"});
+    add_wait_for_cluster(group);
+    add_wait_for_key(group);
+    add_wait_for_lock(group);
 }
 
 }  // namespace gavel::cli

@@ -1,27 +1,30 @@
 #include <limits.h>
 #include <signal.h>
-#include <string.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ostream>
 #include <set>
 #include <string_view>
+#include <thread>
 #include <utility>
+#include <vector>
 
 #include "base/hex.h"
-#include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
 #include "cli/client/client.h"
+#include "cli/client/destination.h"
 #include "cli/client/sse.h"
 #include "cli/client/watch_limits.h"
 #include "cli/commands.h"
+#include "cli/commands/key_calls.h"
+#include "cli/common/content_type.h"
 #include "cli/common/json.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
@@ -48,7 +51,39 @@ struct WatchOptions {
     bool members = false;
     bool snapshot = false;  // First what is there.
     std::optional<EventId> since{};
-    std::optional<std::uint64_t> count{};  // Stop after so many events.
+    std::optional<std::uint64_t> count{};  // Stop at the end of the revision that reaches it.
+    bool per_event = false;
+};
+
+// Describes one run of the command.
+struct CommandRun {
+    Variables variables{};
+    std::string input{};
+};
+
+// The command reads its access token from this process, which sends no requests while it waits for
+// the command. This thread renews the token meanwhile.
+class SignInRenewer {
+public:
+    explicit SignInRenewer(const std::vector<Endpoint>& endpoints)
+        : client_(endpoints, stop_.get()) {
+        if (endpoints.front().credentials->sign_in() == nullptr) return;
+        client_.renew_sign_in();
+        thread_ = start_thread_without_signals([this] {
+            while (client_.pause(milliseconds{500})) client_.renew_sign_in();
+        });
+    }
+    ~SignInRenewer() {
+        ::eventfd_write(stop_.get(), 1);
+        if (thread_.joinable()) thread_.join();
+    }
+    SignInRenewer(const SignInRenewer&) = delete;
+    SignInRenewer& operator=(const SignInRenewer&) = delete;
+
+private:
+    const Descriptor stop_{::eventfd(0, EFD_CLOEXEC)};
+    Client client_;
+    std::thread thread_;
 };
 
 class Watch {
@@ -75,9 +110,11 @@ public:
                 if (!failure.retryable) return fail(failure);
                 if (failure.is_foreign) foreign = failure;
                 refused = failure.met_no_member() ? refused + 1 : 0;
-                if (was_open) tell_of_mismatch(failure);
+                // Unlike an outage, a mismatch does not pass by itself.
+                if (was_open && failure.mismatch != Failure::Mismatch::none)
+                    say_once(failure.detail + "; retrying");
                 // Once it has worked it goes on trying for ever: the cluster will be back.
-                if (!was_open && refused >= context_.endpoints.size()) {
+                if (!was_open && refused >= client_.round_length()) {
                     return fail(foreign.value_or(failure));
                 }
                 report_outage(failure);
@@ -92,11 +129,16 @@ public:
     }
 
 private:
-    // Unlike an outage, this does not pass by itself.
-    void tell_of_mismatch(const Failure& failure) {
-        if (failure.mismatch == Failure::Mismatch::none || !told_.insert(failure.detail).second)
-            return;
-        context_.say(failure.detail + "; retrying");
+    struct Event {
+        std::string type;
+        std::uint64_t revision;
+        nlohmann::json data;
+
+        bool is_of_key() const { return type == "put" || type == "delete"; }
+    };
+
+    void say_once(const std::string& notice) {
+        if (told_.insert(notice).second) context_.say(notice);
     }
 
     void report_outage(const Failure& failure) {
@@ -115,24 +157,19 @@ private:
     }
 
     Result<HttpResponse, Failure> open_stream() {
-        auto answer = follow_stream(true);
-        // Members of 0.2.0 reject the heartbeat. Any other invalid request is rejected again.
-        if (answer || answer.error().status != 400 || answer.error().is_foreign) return answer;
-        return follow_stream(false);
+        return with_exact_values(target() + "&heartbeat=1s",
+                                 [this](const std::string& full) { return follow_stream(full); });
     }
 
-    Result<HttpResponse, Failure> follow_stream(bool with_heartbeat) {
-        Call call{.target = target() + (with_heartbeat ? "&heartbeat=1s" : ""),
-                  .attempt_limit =
-                      with_heartbeat ? limits_.silence() : WatchLimits::silence_without_heartbeat,
+    Result<HttpResponse, Failure> follow_stream(const std::string& target) {
+        Call call{.target = target,
+                  .attempt_limit = limits_.silence(),
                   .header_limit = limits_.opening()};
         call.on_open = [this] { limits_.on_open(); };
         is_partial_ = false;
         call.on_partial = [this] {
             is_partial_ = true;
-            const std::string notice =
-                "the output omits entries that you do not have permission to read";
-            if (told_.insert(notice).second) context_.say(notice);
+            say_once("the output omits entries that you do not have permission to read");
         };
         call.headers.emplace_back("Accept", "text/event-stream");
         if (has_moved()) call.headers.emplace_back("Last-Event-ID", position_.complete()->text);
@@ -184,7 +221,8 @@ private:
     // False ends the watch, with exit_code_ set.
     bool take(const SseEvent& event) {
         const auto id = event.id ? parse_event_id(*event.id) : std::nullopt;
-        const auto data = parse_json_preserving(event.data, "value");
+        auto data = parse_json_preserving(event.data, "value");
+        add_readable_value(data);
         if (event.type == "reset") return begin_anew(id, data);
         if (event.type == "access" && data.is_object()) {
             // An access token from sign-in expires routinely, and the next stream renews it.
@@ -205,15 +243,17 @@ private:
         }
         if (event.type == "bookmark") limits_.on_caught_up();
         static const std::set<std::string> changes{"put", "delete", "lock", "member"};
-        if (!changes.contains(event.type)) {
-            if (id) position_.advance(*id);
-            return true;
-        }
-        if (!data.is_object()) return true;
         const auto revision = parse_integer(text_of(data, "revision"));
-        if (!revision || !position_.is_new(*revision, id)) return true;
-        if (options_.snapshot) remember(event.type, *revision, data);
-        return tell(event.type, *revision, data);
+        if (changes.contains(event.type) && revision && position_.is_new(*revision, id)) {
+            if (id) data["id"] = id->text;
+            if (options_.snapshot) remember(event.type, *revision, data);
+            open_revision_ = *revision;
+            if (!tell(event.type, *revision, data)) return false;
+        }
+        if (!id) return true;
+        position_.advance(*id);
+        // After a reconnection, a member that lags may confirm only an earlier revision.
+        return id->revision < open_revision_ || complete(id->revision, false);
     }
 
     // What is there is kept after the snapshot as well: behind a reset another one comes, which
@@ -227,11 +267,48 @@ private:
     }
 
     bool tell(const std::string& type, std::uint64_t revision, const nlohmann::json& data) {
+        ++shown_;
+        const bool is_for_people = context_.command.empty() && context_.format == Format::table;
+        if (!is_for_people && is_json_type(text_of(data, "content_type")) &&
+            !data.contains("value_base64"))
+            say_once("JSON values may differ from the stored bytes; upgrade " +
+                     client_.present().url());
         show(type, revision, data);
-        if (!is_written()) return false;
-        if (!context_.command.empty() && !run_command(type, revision, data)) return false;
-        if (options_.count && ++shown_ == *options_.count) exit_code_ = exit_success;
+        if (!context_.command.empty()) pending_.push_back({type, revision, data});
+        return is_written();
+    }
+
+    // Everything up to `revision` has arrived, so the command may see it and --count may end.
+    bool complete(std::uint64_t revision, bool of_snapshot) {
+        auto events = std::exchange(pending_, {});
+        if (is_batch(events, of_snapshot)) {
+            CommandRun batch{environment_of("batch", revision, {{"snapshot", of_snapshot}})};
+            std::erase_if(events, [&batch](const Event& event) {
+                if (event.is_of_key()) batch.input += line_of(event.type, event.data) + '\n';
+                return event.is_of_key();
+            });
+            if (!run_command(std::move(batch))) return false;
+        }
+        for (const auto& [type, own_revision, data] : events) {
+            if (!run_command(type, own_revision, data)) return false;
+        }
+        has_completed_ = true;
+        if (options_.count && shown_ >= *options_.count) exit_code_ = exit_success;
         return !exit_code_;
+    }
+
+    // Several keys make a batch, and so does the first snapshot of a tree without keys.
+    bool is_batch(const std::vector<Event>& events, bool of_snapshot) const {
+        if (context_.command.empty() || options_.per_event) return false;
+        const auto first = std::ranges::find_if(events, &Event::is_of_key);
+        if (first == events.end()) {
+            const auto& prefix = options_.prefix;
+            return of_snapshot && !has_completed_ && prefix &&
+                   (prefix->empty() || prefix->ends_with('/'));
+        }
+        return std::any_of(first, events.end(), [&first](const Event& other) {
+            return other.is_of_key() && name_of(other.data) != name_of(first->data);
+        });
     }
 
     // A snapshot has no place to resume at before it is closed: a stream that breaks within it
@@ -269,7 +346,7 @@ private:
         return tell(type, revision, gone);
     }
 
-    bool close_snapshot(const std::optional<EventId>& id, const nlohmann::json& data) {
+    bool close_snapshot(const std::optional<EventId>& id, nlohmann::json data) {
         const auto revision = parse_integer(text_of(data, "revision"));
         if (!id || !revision) return true;
         for (auto at = there_.begin(); at != there_.end();) {
@@ -286,7 +363,10 @@ private:
             if (!tell_gone(std::move(gone), *revision)) return false;
         }
         position_.begin_anew(*id);
-        if (is_for_programs()) show("bookmark", *revision, data);
+        open_revision_ = 0;
+        if (!complete(*revision, true)) return false;
+        data["id"] = id->text;
+        if (context_.prints_json()) show("bookmark", *revision, data);
         return true;
     }
 
@@ -307,10 +387,6 @@ private:
         return told ? std::optional(told->value("allowed", false)) : std::nullopt;
     }
 
-    bool is_for_programs() const {
-        return context_.format == Format::json || context_.format == Format::jsonl;
-    }
-
     bool begin_anew(const std::optional<EventId>& id, const nlohmann::json& data) {
         const bool foreign = data.is_object() && text_of(data, "reason") == "other-cluster";
         context_.say(foreign ? "some changes were missed: the endpoint now belongs to a different "
@@ -324,13 +400,16 @@ private:
             position_.forget();
         }
         ++streams_;
+        open_revision_ = 0;
+        // Only a snapshot makes up for the rest of an interrupted revision.
+        if (!options_.snapshot) pending_.clear();
         // The same revision of another cluster is another value.
         if (foreign) {
             for (auto& [name, seen] : there_) seen.stream = 0;
         }
         const auto told = data.is_object() ? data : nlohmann::json::object();
         const auto revision = parse_integer(text_of(told, "revision")).value_or(0);
-        if (is_for_programs()) show("reset", revision, told);
+        if (context_.prints_json()) show("reset", revision, told);
         return context_.command.empty() || run_command("reset", revision, told);
     }
 
@@ -381,7 +460,11 @@ private:
 
     // What happened, for people.
     static std::string account_of(const std::string& type, const nlohmann::json& data) {
-        if (type == "put") return value_cell(data, value_columns_in_line);
+        if (type == "put") {
+            const auto text = data.contains("encoding") ? std::nullopt : exact_value(data);
+            return text ? shorten(printable(*text), value_columns_in_line)
+                        : value_cell(data, value_columns_in_line);
+        }
         if (type == "lock") {
             return lock_account_of(data);
         }
@@ -398,11 +481,10 @@ private:
     void show(const std::string& type, std::uint64_t revision, nlohmann::json data) {
         if (!context_.command.empty()) return;  // Standard output is the command's.
         if (context_.format == Format::value) {
-            // Scripts read one line per event, which raw bytes could not guarantee.
-            if (text_of(data, "encoding") == "base64")
-                context_.say("the value of " + name_of(data) + " at revision " +
-                             std::to_string(revision) + " is binary and is printed in base64");
-            print(value_text(data));
+            if (type == "delete")
+                context_.say(name_of(data) + " was deleted at revision " +
+                             std::to_string(revision));
+            print(exact_value(data).value_or(value_text(data)));
         } else if (context_.format != Format::table) {
             print(line_of(type, std::move(data)));
         } else {
@@ -424,9 +506,8 @@ private:
     // Each name is always there, so that none comes from a command around this one; empty where
     // the event has nothing for it. GAVEL_SESSION is not ours to set: a command that `gavel lock`
     // runs, and what it runs, writes with --guard by it.
-    static std::map<std::string, std::string> environment_of(const std::string& type,
-                                                             std::uint64_t revision,
-                                                             const nlohmann::json& data) {
+    static Variables environment_of(const std::string& type, std::uint64_t revision,
+                                    const nlohmann::json& data) {
         const std::string change = text_of(data, "change");
         const bool of_snapshot = data.value("snapshot", false);
         return {{"GAVEL_EVENT", type},
@@ -440,20 +521,20 @@ private:
                 {"GAVEL_MEMBER", text_of(data, "member_id")}};
     }
 
-    // Runs the command for one change and waits for its end; false when it did not succeed.
     bool run_command(const std::string& type, std::uint64_t revision, const nlohmann::json& data) {
-        const auto child =
-            Child::start({.command = context_.command,
-                          .environment = context_.for_command(environment_of(type, revision, data)),
-                          .signal_mask = signals_.mask_before(),
-                          .signal_when_parent_dies = SIGTERM,
-                          .input = line_of(type, data) + '\n'});
-        if (!child) {
-            fail("cannot run " + context_.command.front() + ": " + ::strerror(child.error().error));
-            exit_code_ = child.error().exit_code();
-            return false;
-        }
-        Child running = *child;
+        return run_command({environment_of(type, revision, data), line_of(type, data) + '\n'});
+    }
+
+    // Runs the command and waits for it to exit. Returns false if it did not succeed.
+    bool run_command(CommandRun run) try {
+        const SignInRenewer renewer(context_.endpoints);
+        auto environment = command_environment(context_.endpoints);
+        environment.merge(run.variables);
+        auto running = require(Child::start({.command = context_.command,
+                                             .environment = environment,
+                                             .signal_mask = signals_.mask_before(),
+                                             .signal_when_parent_dies = SIGTERM,
+                                             .input = std::move(run.input)}));
         SignalQueue all{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGCHLD, SIGCONT, SIGTTOU};
         int signalled = 0;
         const int code = wait_for(running, all, signalled);
@@ -461,10 +542,14 @@ private:
         if (signalled != 0) exit_code_ = exit_by_signal(signalled);
         if (code != 0) exit_code_ = code;
         return !exit_code_;
+    } catch (const CommandFailure& failure) {
+        // This runs within the stream, and an exception must not pass through the HTTP client.
+        exit_code_ = fail(failure);
+        return false;
     }
 
     int fail(const auto& why) {
-        const int code = context_.fail(why);
+        const int code = context_.report(CommandFailure(why));
         return !context_.err && is_told_to_end() ? interrupted() : code;
     }
 
@@ -492,54 +577,70 @@ private:
     bool opened_ = false;
     bool is_partial_ = false;  // This stream leaves out what may not be read.
     std::uint64_t shown_ = 0;
+    std::vector<Event> pending_{};     // They wait for the end of their revision or snapshot.
+    std::uint64_t open_revision_ = 0;  // This is the revision of the latest change.
+    bool has_completed_ = false;
     std::optional<int> exit_code_{};
 };
 
 }  // namespace
 
-void add_watch_command(CLI::App& app, Action& action) {
-    auto options = std::make_shared<WatchOptions>();
-    auto* command = app.add_subcommand("watch", "Stream changes to keys, locks and members");
-    command->footer(
-        "With -o value, text is printed as it is and binary values are printed in base64.\nWith "
-        "--exec, the command runs once for each change. It receives the event as one\nline of JSON "
-        "on standard input, and these variables (empty if not applicable):\n  GAVEL_EVENT          "
-        "put, delete, lock, member, or reset after missed changes\n  GAVEL_CHANGE         put, "
-        "delete; acquired, released, expired, broken,\n                       delay_ended; added, "
-        "removed, promoted, demoted, moved\n  GAVEL_KEY            Name of the key, lock or "
-        "member\n  GAVEL_REVISION       Revision of the change\n  GAVEL_SNAPSHOT       true for "
-        "the initial state (--snapshot), otherwise false\n  GAVEL_LOCK           Name of the "
-        "lock\n  GAVEL_TOKEN          Fencing token of the lock\n  GAVEL_EVENT_SESSION  Session "
-        "that owns the lock or ephemeral key\n  GAVEL_MEMBER         Member ID");
-    command->add_option("PREFIX", options->prefix,
-                        "Watch keys that start with this prefix; '' watches all keys");
-    command->add_option("--key", options->keys, "Watch a single key; repeatable")
-        ->allow_extra_args(false);
-    command
-        ->add_option("--locks", options->locks,
-                     "Watch locks that start with this prefix; repeatable")
-        ->allow_extra_args(false);
-    command->add_flag("--members", options->members, "Watch membership changes");
-    auto* snapshot = command->add_flag("--snapshot", options->snapshot,
-                                       "Print the current state first, then the changes");
-    const auto read_since = [options](const std::string& text) {
-        options->since = parse_event_id(text);
-        if (!options->since)
+void add_watch_command(Command& app) {
+    auto& command = app.add_command(
+        "watch", "Stream changes to keys, locks and members",
+        {.group = HelpGroup::keys,
+         .listed_before = "history",
+         .child_mark = "--exec",
+         .reports_omissions = false,
+         .examples = "gavel watch app/\n"
+                     "gavel watch --locks deploy -o jsonl\n"
+                     "gavel watch --key app/db --snapshot --exec systemctl reload app",
+         .footer =
+             "With -o value, each value is printed as it is stored, followed by a newline.\n"
+             "With --exec, the command runs once for all keys of a revision or snapshot, and\n"
+             "once for each other event. It receives the events as lines of JSON on standard\n"
+             "input, and these variables (empty if not applicable):\n"
+             "  GAVEL_EVENT          put, delete, lock, member; batch for several keys;\n"
+             "                       reset after missed changes\n"
+             "  GAVEL_CHANGE         put, delete; acquired, released, expired, broken,\n"
+             "                       delay_ended; added, removed, promoted, demoted, moved\n"
+             "  GAVEL_KEY            Name of the key, lock or member\n"
+             "  GAVEL_REVISION       Revision of the change\n"
+             "  GAVEL_SNAPSHOT       true for the initial state (--snapshot), otherwise false\n"
+             "  GAVEL_LOCK           Name of the lock\n"
+             "  GAVEL_TOKEN          Fencing token of the lock\n"
+             "  GAVEL_EVENT_SESSION  Session that owns the lock or ephemeral key\n"
+             "  GAVEL_MEMBER         Member ID",
+         .manual =
+             "If the connection breaks, the watch resumes at the next endpoint without repeating "
+             "or skipping events. With --exec, gavel runs a command for each revision instead of "
+             "printing it. The commands run one at a time, and the watch stops if one fails."});
+    auto& options = command.runs<Watch, WatchOptions>();
+    command.add_option("PREFIX", options.prefix,
+                       "Watch keys that start with this prefix; '' watches all keys");
+    command.add_list("--key", options.keys, "Watch a single key; repeatable");
+    command.add_list("--locks", options.locks,
+                     "Watch locks that start with this prefix; repeatable");
+    command.add_flag("--members", options.members, "Watch membership changes");
+    auto* snapshot = command.add_flag("--snapshot", options.snapshot,
+                                      "Print the current state first, then the changes");
+    const auto read_since = [&options](const std::string& text) {
+        options.since = parse_event_id(text);
+        if (!options.since)
             throw CLI::ValidationError("--since",
                                        "'" + text + "' is not a revision or an event ID");
     };
     command
-        ->add_option_function<std::string>("--since", read_since,
-                                           "Start after this revision or event ID (default: now)")
+        .add_option_function<std::string>("--since", read_since,
+                                          "Start after this revision or event ID (default: now)")
         ->type_name("REVISION")
         ->excludes(snapshot);
-    add_number(*command, "--count", options->count, "Exit after this many events", 1);
-    command->callback([&action, options] {
-        if (!options->prefix && options->keys.empty() && options->locks.empty() &&
-            !options->members) {
-            throw CLI::RequiredError("PREFIX, --key, --locks or --members");
-        }
-        action = [options](Context& context) { return Watch(context, *options).run(); };
+    command.add_number("--count", options.count,
+                       "Exit after this many events, at the end of their revision or snapshot", 1);
+    command.add_flag("--per-event", options.per_event,
+                     "Run the command for each key of a transaction or snapshot separately");
+    command.require_given("PREFIX, --key, --locks or --members", [&options] {
+        return options.prefix || !options.keys.empty() || !options.locks.empty() || options.members;
     });
 }
 

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/utf8.h"
 #include "cli/common/json.h"
 #include "cli/common/text.h"
 
@@ -39,12 +40,7 @@ std::string default_content_type(const std::string& value) {
     // One with a number such as 1e400 is not called JSON unasked: many programs could not read a
     // list that it stands in.
     if (maybe_json && is_shallow_json(value)) return "application/json";
-    try {
-        const auto quoted = nlohmann::json(value).dump();
-        return quoted.empty() ? "" : "text/plain; charset=utf-8";
-    } catch (const nlohmann::json::type_error&) {
-        return bytes;
-    }
+    return valid_utf8(value) ? "text/plain; charset=utf-8" : bytes;
 }
 
 bool is_json_type(std::string_view content_type) {
@@ -61,11 +57,10 @@ bool is_utf8_type(std::string_view content_type) {
 }
 
 std::string json_complaint(const std::string& text) {
-    const auto error = find_json_error(text);
-    if (!error) return "";
-    const auto line =
-        1 + std::count(text.begin(), text.begin() + static_cast<std::ptrdiff_t>(*error), '\n');
-    return "line " + std::to_string(line) + " is not valid JSON";
+    // The JSON library skips a byte-order mark, which a member rejects.
+    const auto place =
+        text.starts_with(utf8_byte_order_mark) ? json_position(text, 0) : find_json_error(text);
+    return place ? "the value is not valid JSON at " + *place : "";
 }
 
 }  // namespace gavel::cli

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/utf8.h"
+
 namespace gavel::cli {
 
 namespace {
@@ -18,7 +20,7 @@ using nlohmann::json;
 // Checks the syntax of RFC 8259, section 6, because strtod also accepts other forms.
 bool is_json_number(std::string_view text) {
     const auto take_one_of = [&text](std::string_view characters) {
-        const bool found = !text.empty() && characters.find(text.front()) != std::string_view::npos;
+        const bool found = !text.empty() && characters.contains(text.front());
         if (found) text.remove_prefix(1);
         return found;
     };
@@ -208,12 +210,20 @@ json parse_json(std::string_view text) {
     return json::sax_parse(readable, &builder) ? builder.take() : json(json::value_t::discarded);
 }
 
-std::optional<std::size_t> find_json_error(std::string_view text) {
+std::optional<std::string> find_json_error(std::string_view text) {
     std::string readable(text);
     const auto numbers = take_numbers(text, readable);
     DocumentBuilder builder(numbers);
     if (json::sax_parse(readable, &builder)) return std::nullopt;
-    return std::min(builder.error(), text.size());
+    const std::size_t bytes_read = std::min(builder.error(), text.size());
+    return json_position(text, std::max<std::size_t>(bytes_read, 1) - 1);
+}
+
+std::string json_position(std::string_view text, std::size_t at) {
+    const std::string_view before = text.substr(0, at);
+    const std::size_t line_begin = before.rfind('\n') + 1;
+    return "line " + std::to_string(1 + std::ranges::count(before, '\n')) + ", column " +
+           std::to_string(1 + count_characters(before.substr(line_begin)));
 }
 
 std::string write_json(const json& document, int indent) {
@@ -238,6 +248,25 @@ std::uint64_t number_in(const json& object, const char* member) {
 std::string string_in(const json& object, const char* member) {
     const auto found = object.find(member);
     return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+json array_in(const json& object, const char* member) {
+    const auto found = object.find(member);
+    return found != object.end() && found->is_array() ? *found : json::array();
+}
+
+json object_in(const json& object, const char* member) {
+    const auto found = object.find(member);
+    return found != object.end() && found->is_object() ? *found : json::object();
+}
+
+std::vector<std::string> texts_in(const json& object, const char* member, const ElementText& text) {
+    std::vector<std::string> texts;
+    for (const json& each : array_in(object, member))
+        texts.push_back(text               ? text(each)
+                        : each.is_string() ? each.get<std::string>()
+                                           : write_json(each));
+    return texts;
 }
 
 bool flag_in(const json& object, const char* member, bool otherwise) {

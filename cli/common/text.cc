@@ -1,5 +1,7 @@
 #include "cli/common/text.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 #include <array>
 #include <numeric>
@@ -89,15 +91,12 @@ std::string wrapped(std::string_view text, std::size_t columns) {
 }
 
 std::string trimmed(std::string text) {
-    constexpr std::string_view blanks = " \t\r\n";
-    text.erase(text.find_last_not_of(blanks) + 1).erase(0, text.find_first_not_of(blanks));
+    absl::StripAsciiWhitespace(&text);
     return text;
 }
 
 std::string lower(std::string text) {
-    for (char& c : text) {
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
+    absl::AsciiStrToLower(&text);
     return text;
 }
 

@@ -6,9 +6,7 @@
 #include "alarms/queries.h"
 #include "cli/client/endpoint.h"
 #include "cli/common/duration.h"
-#include "cli/common/text.h"
-#include "cli/doctor/restart_diagnosis.h"
-#include "cli/doctor/tls_diagnosis.h"
+#include "cli/doctor/procedure_diagnosis.h"
 
 namespace gavel::cli {
 
@@ -25,11 +23,6 @@ std::string called(const KnownMember& member) {
 }
 std::string called(const Asked& asked) {
     return asked.answered() ? doctor::display_name(asked.status.name, asked.status.id) : asked.url;
-}
-
-bool is_loopback(const Endpoint& endpoint) {
-    return endpoint.host == "localhost" || endpoint.host == "::1" ||
-           endpoint.host.starts_with("127.");
 }
 
 // It waits to found a cluster that has removed it. A member of today may have its name.
@@ -237,7 +230,7 @@ private:
     void endpoints() {
         const bool elsewhere = std::ranges::any_of(survey_.asked, [](const Asked& asked) {
             const auto endpoint = parse_endpoint(asked.url);
-            return asked.given && endpoint && !is_loopback(*endpoint);
+            return asked.given && endpoint && !is_loopback(endpoint->address());
         });
         bool is_shared = false;
         std::string missing;
@@ -245,7 +238,7 @@ private:
         for (const auto& member : best_->members) {
             const auto endpoint = parse_endpoint(member.client_address);
             if (member.client_address.empty() || !endpoint) continue;
-            if (elsewhere && is_loopback(*endpoint)) {
+            if (elsewhere && is_loopback(endpoint->address())) {
                 add(Level::warning, "advertises-loopback", called(member),
                     "it advertises the loopback address " + member.client_address,
                     "Set its --advertise to an address that clients on other hosts can reach.");

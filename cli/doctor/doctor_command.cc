@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <ostream>
@@ -8,10 +7,10 @@
 #include "cli/commands.h"
 #include "cli/common/text.h"
 #include "cli/doctor/diagnosis.h"
-#include "cli/doctor/tls_diagnosis.h"
+#include "cli/doctor/procedure_diagnosis.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
-#include "cli/output/terminal_filter.h"
+#include "cli/output/streams.h"
 
 namespace gavel::cli {
 
@@ -67,15 +66,11 @@ nlohmann::json finding_json(const Finding& finding) {
 }
 
 nlohmann::json finding_json(const Asked& asked) {
-    nlohmann::json document{{"url", asked.url}, {"given", asked.given}};
-    document["member_id"] = nullptr;
-    document["error"] = nullptr;
-    if (asked.answered()) {
-        document["member_id"] = asked.status.id;
-    } else {
-        document["error"] = asked.error;
-    }
-    return document;
+    using nlohmann::json;
+    return {{"url", asked.url},
+            {"given", asked.given},
+            {"member_id", asked.answered() ? json(asked.status.id) : json()},
+            {"error", asked.answered() ? json() : json(asked.error)}};
 }
 
 void print(const Context& context, const Survey& survey, const std::vector<Finding>& findings) {
@@ -116,7 +111,7 @@ void complete_survey(const Context& context, Survey& survey) {
                asked->status.cluster == survey.best()->status.cluster;
     });
     if (given == context.endpoints.end()) return;
-    Client client({*given});
+    Client client = Client::of_member(*given);
     const auto turns =
         read_restart_queue(client, {.attempt_limit = doctor_patience, .patience = milliseconds{0}},
                            true, survey.best()->members);
@@ -126,18 +121,18 @@ void complete_survey(const Context& context, Survey& survey) {
 int doctor(const Context& context) {
     Survey survey = take_survey(context.endpoints, doctor_patience);
     if (survey.best() == nullptr) {
-        for (const auto& asked : survey.asked) context.fail(asked.error);
+        for (const auto& asked : survey.asked) context.report(CommandFailure(asked.error));
         if (std::ranges::any_of(survey.asked, &Asked::lacks_state)) {
-            return context.fail(
+            throw CommandFailure(
                 "only a joining member responded; add the endpoint of an existing member");
         }
         if (std::ranges::any_of(survey.asked, is_mismatched))
-            return context.fail(advice_on_mismatch, exit_unavailable);
+            throw CommandFailure(advice_on_mismatch, exit_unavailable);
         if (std::ranges::any_of(survey.asked, &Asked::refuses_caller))
-            return context.fail(
+            throw CommandFailure(
                 "gavel doctor needs an identity with permission to read the member list",
                 exit_denied);
-        return context.fail(
+        throw CommandFailure(
             "no member responded; check the endpoints and that gaveld is running, or start a test "
             "cluster with 'gavel playground'",
             exit_unavailable);
@@ -145,7 +140,7 @@ int doctor(const Context& context) {
     complete_survey(context, survey);
     auto findings = diagnose(survey);
     if (is_passing(findings) || may_have_ended(survey)) {
-        Client(context.endpoints).pause(passing);
+        context.client().pause(passing);
         Survey later = take_survey(context.endpoints, doctor_patience);
         if (later.best() != nullptr) {
             survey = std::move(later);
@@ -159,12 +154,19 @@ int doctor(const Context& context) {
 
 }  // namespace
 
-void add_doctor_command(CLI::App& app, Action& action) {
-    auto* command =
-        app.add_subcommand("doctor", "Diagnose problems in the cluster and suggest fixes");
-    command->footer(
-        "Exit code: 0 if the cluster is healthy, 1 if it has problems, 125 if no member responds.");
-    command->callback([&action] { action = doctor; });
+void add_doctor_command(Command& app) {
+    app.add_command(
+           "doctor", "Diagnose problems in the cluster and suggest fixes",
+           {.group = HelpGroup::monitoring,
+            .listed_before = "ready",
+            .examples = "gavel doctor\n"
+                        "gavel doctor -o json",
+            .footer = "Exit code: 0 if the cluster is healthy, 1 if it has problems, 125 if no "
+                      "member responds.",
+            .manual =
+                "Queries every endpoint and every member that the endpoints list. Each finding has "
+                "a level, a description and advice. Warnings and notes do not count as problems."})
+        .runs(doctor);
 }
 
 }  // namespace gavel::cli

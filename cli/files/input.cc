@@ -8,11 +8,29 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/descriptor.h"
+#include "cli/command_failure.h"
+
 namespace gavel::cli {
 
 namespace {
 
-std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
+bool is_standard_input(const std::string& file) { return file.empty() || file == "-"; }
+
+}  // namespace
+
+std::string input_name(const std::string& file) {
+    return is_standard_input(file) ? "standard input" : file;
+}
+
+std::string read_input(const std::string& file, std::size_t bytes_max) {
+    const auto cannot_read = [&file](int error) {
+        return CommandFailure("cannot read " + input_name(file) + ": " + ::strerror(error));
+    };
+    const Descriptor opened(is_standard_input(file) ? -1
+                                                    : ::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+    const int descriptor = is_standard_input(file) ? STDIN_FILENO : opened.get();
+    if (descriptor < 0) throw cannot_read(errno);
     std::string all;
     for (std::array<char, 65'536> piece{};;) {
         const auto count = ::read(descriptor, piece.data(), piece.size());
@@ -23,29 +41,10 @@ std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
             ::poll(&source, 1, -1);
             continue;
         }
-        if (count < 0) return std::nullopt;
+        if (count < 0) throw cannot_read(errno);
         all.append(piece.data(), static_cast<std::size_t>(count));
-        if (all.size() > bytes_max) {
-            errno = EFBIG;
-            return std::nullopt;
-        }
+        if (all.size() > bytes_max) throw cannot_read(EFBIG);
     }
-}
-
-}  // namespace
-
-std::optional<std::string> read_input(const std::string& file, Complaint& complaint,
-                                      std::size_t bytes_max) {
-    const bool from_input = file.empty() || file == "-";
-    const int descriptor = from_input ? STDIN_FILENO : ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
-    const auto input = descriptor < 0 ? std::nullopt : read_all(descriptor, bytes_max);
-    const int error = errno;
-    if (!from_input && descriptor >= 0) ::close(descriptor);
-    if (!input) {
-        complaint.text =
-            "cannot read " + (from_input ? "standard input" : file) + ": " + ::strerror(error);
-    }
-    return input;
 }
 
 }  // namespace gavel::cli

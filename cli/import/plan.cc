@@ -2,11 +2,21 @@
 
 #include <algorithm>
 #include <optional>
+
+#include "base/base64.h"
+#include "base/hex.h"
 #include "base/utf8.h"
-#include "cli/common/consul_names.h"
+#include "cli/client/api_call.h"
+#include "cli/commands/key_calls.h"
+#include "cli/common/content_type.h"
+#include "cli/common/json.h"
+#include "cli/common/text.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 namespace {
+
+constexpr std::size_t imported_name_bytes_max = 2'048;
 
 // Returns nothing if the key is outside the imported tree.
 std::optional<std::string> new_name_of(std::string_view name, const ImportRules& rules) {
@@ -19,14 +29,13 @@ std::optional<std::string> new_name_of(std::string_view name, const ImportRules&
     return (rules.to.empty() ? "" : rules.to + '/') + std::string(name);
 }
 
-}  // namespace
-
+// Returns an empty string if the key can be written.
 std::string import_error(const std::string& name, const ImportedKey& key,
                          const ImportRules& rules) {
     if (name.empty()) return "the key name would be empty";
-    if (name.size() > long_name_bytes_max) return "the key name is longer than 2,048 bytes";
+    if (name.size() > imported_name_bytes_max) return "the key name is longer than 2,048 bytes";
     // Consul writes U+FFFD in place of each invalid byte.
-    if (!valid_utf8(name) || name.find("\xEF\xBF\xBD") != std::string::npos)
+    if (!valid_utf8(name) || name.contains("\xEF\xBF\xBD"))
         return "the key name is not valid UTF-8";
     for (std::string_view rest = name; !rest.empty(); rest.remove_prefix(1)) {
         if (begins_with_control(rest)) return "the key name contains a control character";
@@ -46,6 +55,60 @@ std::string import_error(const std::string& name, const ImportedKey& key,
     return key.value.size() > most ? "the value is too large for the Consul API" : "";
 }
 
+// An overwritten key keeps its content type. Returns an empty string if the value is valid for it.
+std::string type_error(const std::string& type, const std::string& value) {
+    const bool needs_utf8 = lower(type).ends_with("charset=utf-8");
+    const std::string why = is_json_type(type)                 ? json_complaint(value)
+                            : needs_utf8 && !valid_utf8(value) ? "the value is not valid UTF-8"
+                                                               : "";
+    return why.empty() ? why : "the existing key has the content type " + type + ", but " + why;
+}
+
+void compare_with_existing(ImportPlan& plan, const ImportRules& rules, const nlohmann::json& item) {
+    const auto found = plan.keys.find(text_of(item, "key"));
+    if (found == plan.keys.end()) return;
+    auto& [name, key] = *found;
+    const auto consul = object_in(item, "consul");
+    const std::string flags = consul.value("flags", "0");
+    key.clears_flags = flags != "0" && key.flags == 0;
+    key.replaces = item.value("revision", std::uint64_t{0});
+    key.replaced_bytes = decode_base64(text_of(item, "value")).value_or("").size();
+
+    // A write would leave the key with its session, whose expiry may delete it.
+    std::string why = consul.contains("session") ? "the existing key is locked by a Consul session"
+                                                 : import_error(name, key, rules);
+    const bool has_same_value = text_of(item, "value") == base64(key.value);
+    if (why.empty() && !has_same_value && !needs_consul_api(name, key))
+        why = type_error(text_of(item, "content_type"), key.value);
+    if (!why.empty()) {
+        plan.invalid.push_back(name + ": " + why);
+        plan.keys.erase(found);
+    } else if (item.contains("session")) {
+        plan.different.push_back(name + ": the existing key is ephemeral");
+    } else if (flags != std::to_string(key.flags)) {
+        plan.different.push_back(name + ": the existing key has different flags");
+    } else if (!has_same_value) {
+        plan.different.push_back(name + ": the existing key has a different value");
+    } else {
+        ++plan.unchanged;
+        plan.keys.erase(found);
+    }
+}
+
+// Values that shrink free nothing, because they may be written last.
+std::uint64_t growth_under(const std::string& prefix, const ImportedKeys& keys, bool in_bytes) {
+    std::uint64_t growth = 0;
+    for (auto at = keys.lower_bound(prefix); at != keys.end() && at->first.starts_with(prefix);
+         ++at) {
+        const auto& [name, key] = *at;
+        if (key.replaces == 0) growth += in_bytes ? name.size() : 1;
+        if (in_bytes) growth += key.value.size() - std::min(key.value.size(), key.replaced_bytes);
+    }
+    return growth;
+}
+
+}  // namespace
+
 std::string normalise_tree_name(std::string_view given, bool drops_first_slash) {
     if (drops_first_slash && given.starts_with('/')) given.remove_prefix(1);
     if (given.ends_with('/')) given.remove_suffix(1);
@@ -54,19 +117,6 @@ std::string normalise_tree_name(std::string_view given, bool drops_first_slash) 
 
 bool needs_consul_api(const std::string& name, const ImportedKey& key) {
     return key.flags != 0 || key.clears_flags || is_consul_only_name(name);
-}
-
-bool has_long_names(const ImportPlan& plan) {
-    return std::ranges::any_of(
-        plan.keys, [](const auto& key) { return key.first.size() > short_name_bytes_max; });
-}
-
-void reject_long_names(ImportPlan& plan) {
-    std::erase_if(plan.keys, [&plan](const auto& key) {
-        if (key.first.size() <= short_name_bytes_max) return false;
-        plan.invalid.push_back(key.first + ": the key name is longer than 400 bytes");
-        return true;
-    });
 }
 
 ImportPlan plan_import(std::vector<SourceKey> found, const ImportRules& rules) {
@@ -93,6 +143,40 @@ ImportPlan plan_import(std::vector<SourceKey> found, const ImportRules& rules) {
         if (!why.empty()) plan.invalid.push_back(one.name + ": " + why);
     }
     return plan;
+}
+
+void check_quotas(const Context& context, const ImportedKeys& keys) {
+    const auto listed = request(context, {.target = "/v1/quotas"});
+    for (const auto& quota : array_in(listed, "quotas")) {
+        const std::string prefix = text_of(quota, "prefix");
+        for (const std::string resource : {"keys", "bytes"}) {
+            if (!quota.contains(resource)) continue;
+            const std::uint64_t limit = number_in(quota.at(resource), "limit");
+            const std::uint64_t left =
+                limit - std::min(limit, number_in(quota.at(resource), "used"));
+            const std::uint64_t needed = growth_under(prefix, keys, resource == "bytes");
+            if (needed <= left) continue;
+            throw CommandFailure("quota-exceeded: the import needs " + std::to_string(needed) +
+                                     ' ' + resource + ", but the quota for " +
+                                     (prefix.empty() ? "the whole cluster" : "'" + prefix + "'") +
+                                     " has " + std::to_string(left) + " left",
+                                 exit_limit);
+        }
+    }
+}
+
+void compare_with_cluster(const Context& context, ImportPlan& plan, const ImportRules& rules) {
+    if (plan.keys.empty()) return;
+    const std::string& first = plan.keys.begin()->first;
+    const std::string common(first.begin(),
+                             std::ranges::mismatch(first, plan.keys.rbegin()->first).in1);
+    const std::string prefix = common.substr(0, common.rfind('/') + 1);
+    const auto compare_page = [&](const nlohmann::json& items) {
+        for (const auto& item : items) compare_with_existing(plan, rules, item);
+    };
+    fail_if(fetch_pages(context.client(),
+                        "/v1/config?values=base64&prefix=" + percent_encode(prefix), "items",
+                        compare_page));
 }
 
 }  // namespace gavel::cli

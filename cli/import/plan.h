@@ -4,14 +4,11 @@
 #include <string>
 #include <vector>
 
+#include "cli/context.h"
 #include "cli/import/source.h"
 
 // The plan says what `gavel import` would write, before it writes anything.
 namespace gavel::cli {
-
-// Key names are limited to this length below format level 8, and to the second from then on.
-inline constexpr std::size_t short_name_bytes_max = 400;
-inline constexpr std::size_t long_name_bytes_max = 2'048;
 
 struct ImportRules {
     std::string from{};  // This is the tree to copy. If it is empty, all keys are copied.
@@ -26,6 +23,7 @@ struct ImportedKey {
     std::uint64_t flags{};
     std::uint64_t replaces{};  // This is the revision of the existing key, or 0 if there is none.
     bool clears_flags{};       // The existing key has flags, and the imported one has none.
+    std::size_t replaced_bytes{};  // This is the size of the existing value.
     bool operator==(const ImportedKey&) const = default;
 };
 using ImportedKeys = std::map<std::string, ImportedKey>;
@@ -42,19 +40,20 @@ struct ImportPlan {
 // Removes a trailing slash, and also a leading one if `drops_first_slash` is set.
 std::string normalise_tree_name(std::string_view given, bool drops_first_slash);
 
-// Returns an empty string if the key can be written.
-std::string import_error(const std::string& name, const ImportedKey& key, const ImportRules& rules);
-
 ImportPlan plan_import(std::vector<SourceKey> found, const ImportRules& rules);
-
-bool has_long_names(const ImportPlan& plan);
-// Makes the keys invalid whose names a cluster below format level 8 rejects.
-void reject_long_names(ImportPlan& plan);
 
 // Gavel's own API supports neither flags nor empty path segments.
 bool needs_consul_api(const std::string& name, const ImportedKey& key);
 
 // Larger values do not fit into a transaction as base64.
 inline constexpr std::size_t batched_bytes_max = 360U << 10U;
+
+// Compares the plan with the cluster's keys, and removes those that are unchanged or cannot be
+// replaced.
+void compare_with_cluster(const Context& context, ImportPlan& plan, const ImportRules& rules);
+
+// Fails if the keys together would exceed a quota that the caller may see. The cluster itself can
+// check only one batch at a time.
+void check_quotas(const Context& context, const ImportedKeys& keys);
 
 }  // namespace gavel::cli

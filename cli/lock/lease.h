@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
+#include <string>
 
 #include "cli/common/boot_clock.h"
 
@@ -13,13 +15,18 @@ enum class OnLost { term, kill, none };
 struct Lease {
     std::chrono::milliseconds ttl{};
     BootClock::time_point confirmed{};  // When the last confirmed keep-alive was sent.
-    bool ended = false;                 // The cluster said that the session is no more.
-    bool broken = false;                // Or that somebody broke the lock.
+    bool ended = false;                 // The cluster refuses the session's keep-alives.
+    bool broken = false;                // The session no longer holds the lock.
+    bool asked = false;      // It has ended, but keeps the lock until the release or the TTL.
+    std::string ended_by{};  // This says who ended it and why, if that is known.
 
     bool is_over() const { return ended || broken; }
 
-    // A third of the TTL: two keep-alives may be lost before anything happens.
-    BootClock::time_point keepalive_due() const { return confirmed + ttl / 3; }
+    // A third of the TTL: two keep-alives may be lost before anything happens. The responses also
+    // announce new members and requests to stop, which must not wait for a long TTL.
+    BootClock::time_point keepalive_due() const {
+        return confirmed + std::min(ttl / 3, std::chrono::milliseconds{5000});
+    }
     // Half of the TTL: by then the keep-alive that was due at a third has failed more than once.
     BootClock::time_point jeopardy_due() const { return confirmed + ttl / 2; }
     // The child is asked to end at three quarters of the TTL and killed at nine tenths. The last
@@ -30,8 +37,11 @@ struct Lease {
     BootClock::time_point loss_due(OnLost on_lost) const {
         return on_lost == OnLost::term ? term_due() : kill_due();
     }
-    // Between TERM and KILL when the session has ended already.
-    std::chrono::milliseconds grace() const { return ttl * 3 / 20; }
+    // This separates TERM from KILL. It is short if another client may already hold the lock.
+    std::chrono::milliseconds grace() const {
+        const auto full = ttl * 3 / 20;
+        return is_over() && !asked ? std::min(full, std::chrono::milliseconds{1000}) : full;
+    }
 };
 
 // What has been done to the child because of the lock; each stage is reached once.
@@ -40,7 +50,7 @@ enum class LossStage { held, warned, lost };
 // What the holder has to do now, and until when nothing changes by itself.
 struct LossDecision {
     LossStage stage = LossStage::held;
-    int signal = 0;  // For the child's process group; 0: none.
+    int signal = 0;  // For the command's processes; 0: none.
     BootClock::time_point next_look{};
 
     friend bool operator==(const LossDecision&, const LossDecision&) = default;

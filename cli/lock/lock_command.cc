@@ -1,33 +1,30 @@
-#include "cli/lock/lock_command.h"
-
 #include <poll.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <system_error>
 
 #include "cli/arguments/author.h"
-#include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
+#include "cli/client/destination.h"
 #include "cli/commands.h"
 #include "cli/common/duration.h"
+#include "cli/common/json.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
-#include "cli/lock/break_detector.h"
+#include "cli/lock/handover.h"
+#include "cli/lock/lease.h"
 #include "cli/lock/lock_wait.h"
 #include "cli/lock/session_keeper.h"
 #include "cli/lock/supervisor.h"
-#include "cli/output/render.h"
 #include "cli/process/child.h"
 #include "cli/process/signals.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 
@@ -43,6 +40,17 @@ constexpr milliseconds tidy_attempt_limit{1000};
 constexpr milliseconds least_attempt_limit{1000};
 // As long as any call is repeated.
 constexpr milliseconds renewal_patience{15'000};
+constexpr milliseconds outage_pause{500};
+
+struct LockOptions {
+    std::string name{};
+    std::optional<milliseconds> ttl{};
+    std::optional<milliseconds> timeout{};
+    bool no_wait = false;
+    bool shared = false;
+    std::optional<std::uint64_t> limit{};  // How many may share it.
+    OnLost on_lost = OnLost::term;
+};
 
 // "web-1:4711": what others see as the holder.
 std::string session_name() {
@@ -81,12 +89,10 @@ bool is_not_the_owners(const Failure& failure) {
 
 class LockRun {
 public:
-    LockRun(const Context& context, const LockOptions& options, MessageQueue& messages,
-            std::string& complaint)
+    LockRun(const Context& context, const LockOptions& options, MessageQueue& messages)
         : context_(context),
           options_(options),
           messages_(messages),
-          complaint_(complaint),
           client_(context.endpoints, waiting_signals_.fd()) {
         if (options.timeout) deadline_ = Clock::now() + *options.timeout;
     }
@@ -97,9 +103,8 @@ public:
         } catch (const std::system_error& error) {
             // Both threads start before the command does.
             if (error.code() != std::errc::resource_unavailable_try_again) throw;
-            complaint_ = "cannot start a thread: the process or memory limit has been reached";
-            leave(Farewell::quiet);
-            return exit_error;
+            give_up(CommandFailure(
+                "cannot start a thread: the process or memory limit has been reached"));
         }
     }
 
@@ -115,7 +120,8 @@ private:
                                .deadline = deadline_,
                                .no_wait = options_.no_wait,
                                .shared = options_.shared,
-                               .limit = options_.limit},
+                               .limit = options_.limit,
+                               .enclosing_sessions = context_.enclosing_sessions},
                               [this](const std::string& held) { messages_.say(held); });
             if (end.kind != LockWaitEnd::Kind::session_ended) return finish(end);
             messages_.say("session " + session_ +
@@ -124,58 +130,64 @@ private:
         }
     }
 
-    // How it ends when there is no session to wait with.
+    // How it ends when there is no session to wait with. An outage is waited out if the user has
+    // set a timeout, or if the wait has already begun.
     std::optional<LockWaitEnd> open_session() {
+        const bool is_patient = deadline_ || !session_.empty();
+        session_.clear();
+        for (bool has_told = false;;) {
+            const auto failure = try_to_open_session();
+            if (!failure) return std::nullopt;
+            if (!is_patient || !failure->is_outage()) return LockWaitEnd{.failure = *failure};
+            const auto left = deadline_ ? std::chrono::ceil<milliseconds>(*deadline_ - Clock::now())
+                                        : milliseconds::max();
+            if (left > outage_pause && !std::exchange(has_told, true))
+                messages_.say("waiting for the cluster: " + describe(*failure));
+            if (!client_.pause(std::clamp(left, milliseconds{0}, outage_pause)))
+                return LockWaitEnd{.kind = LockWaitEnd::Kind::interrupted};
+            if (left <= outage_pause)
+                return LockWaitEnd{.kind = LockWaitEnd::Kind::outage, .failure = *failure};
+        }
+    }
+
+    std::optional<Failure> try_to_open_session() {
         const auto sent = BootClock::now();
         // An operator who breaks the lock ends the session, and by that the command.
         const nlohmann::json body{{"name", session_name()},
-                                  {"ttl", format_ttl()},
+                                  {"ttl", std::to_string(ttl_.count()) + "ms"},
                                   {"ends_with_locks", true},
-                                  {"metadata", session_metadata(options_.command)}};
+                                  {"metadata", session_metadata(context_.command)}};
         Call call = create_session_call(body);
-        bool until_deadline = false;
         if (deadline_) {
             const auto left = std::chrono::ceil<milliseconds>(*deadline_ - Clock::now());
-            until_deadline = left < call.patience;
             call.patience = std::min(call.patience, left);
             // A silent member must leave time to ask the others.
             const auto share = left / static_cast<std::int64_t>(context_.endpoints.size());
             call.attempt_limit = std::clamp(share, least_attempt_limit, call.attempt_limit);
         }
         const auto session = call_json(client_, call);
-        if (!session) {
-            const bool in_time = !until_deadline || !session.error().out_of_patience;
-            return LockWaitEnd{
-                .kind = in_time ? LockWaitEnd::Kind::failed : LockWaitEnd::Kind::timed_out,
-                .failure = session.error()};
-        }
+        if (!session) return session.error();
         session_ = text_of(*session, "id");
-        keeper_.emplace(context_.endpoints, session_, options_.ttl, sent);
+        keeper_.emplace(context_.endpoints, session_, ttl_, sent);
         return std::nullopt;
     }
-
-    std::string format_ttl() const { return std::to_string(options_.ttl.count()) + "ms"; }
 
     int finish(const LockWaitEnd& end) {
         switch (end.kind) {
             case LockWaitEnd::Kind::granted:
                 return run_command(end.token);
             case LockWaitEnd::Kind::busy:
-                complaint_ = busy_sentence(end.failure);
-                leave(Farewell::quiet);
-                return exit_busy;
+                give_up(exit_with(exit_busy, busy_sentence(end.failure)));
             case LockWaitEnd::Kind::timed_out:
-                complaint_ = timed_out_sentence(end.failure);
-                leave(Farewell::quiet);
-                return exit_timed_out;
+                give_up(exit_with(exit_timed_out, timed_out_sentence(end.failure)));
+            case LockWaitEnd::Kind::outage:
+                give_up(CommandFailure(outage_sentence(end.failure), exit_unavailable));
             case LockWaitEnd::Kind::interrupted:
-                return stop({.code = "interrupted"});
+                stop({.code = "interrupted"});
             case LockWaitEnd::Kind::lost:
-                say_that_nothing_starts();
-                leave(Farewell::quiet);
-                return exit_lock_lost;
+                give_up(lost_before_start());
             default:
-                return stop(end.failure);
+                stop(end.failure);
         }
     }
 
@@ -190,44 +202,61 @@ private:
                                      " waiting for " + options_.name;
         const std::string holders = account_of_holders(client_, options_.name, last);
         if (!holders.empty()) return sentence + ", held by " + holders;
-        if (last.status == 0 || last.is_foreign) return sentence + ": no member responded";
         return sentence + ": " + last.detail;
     }
 
+    std::string outage_sentence(const Failure& last) const {
+        const bool is_silence = last.status == 0 || last.is_foreign;
+        return "the cluster is unavailable after " + format_duration(*options_.timeout) +
+               ", so the command was not started: " +
+               (is_silence ? "no member responded" : last.code);
+    }
+
     // Before the lock was granted: a signal or an error.
-    int stop(const Failure& failure) {
-        int code = exit_error;
-        if (const auto signal = waiting_signals_.take()) {
-            code = exit_by_signal(*signal);
-        } else {
-            complaint_ = describe(failure);
-            // A session that may have been made lapses by itself, and the command has not run.
-            const int distinct = distinct_exit_code(failure);
-            context_.distinct_code = distinct == exit_in_doubt ? exit_unavailable : distinct;
-        }
+    [[noreturn]] void stop(const Failure& failure) {
+        const auto signal = waiting_signals_.take();
         leave();
-        return code;
+        if (signal) throw exit_with(exit_by_signal(*signal));
+        // A session that may have been made lapses by itself, and the command has not run.
+        const int distinct = distinct_exit_code(failure);
+        throw CommandFailure(describe(failure),
+                             distinct == exit_in_doubt ? exit_unavailable : distinct);
+    }
+
+    [[noreturn]] void give_up(const CommandFailure& failure) {
+        leave(Farewell::quiet);
+        throw CommandFailure(failure);
     }
 
     int run_command(std::uint64_t token) {
-        if (!renew_late_lease()) return stop({.code = "interrupted"});
+        if (!renew_late_lease()) stop({.code = "interrupted"});
         // Whoever stops us stops the keep-alives: the command must not go on without them.
         SignalQueue signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGCONT, SIGCHLD,
                              SIGPIPE, SIGTTOU, SIGTTIN, SIGTSTP},
                             SignalQueue::Ignored::is_passed_on);
         keeper_->look_out_with(lookout_.emplace(options_.name, session_, token));
-        const int code = run_child(token, signals);
-        if (!leave() || code == exit_lock_lost || !complaint_.empty()) return code;
-        complaint_ =
-            "lock lost before the command finished; its exit code was " + std::to_string(code);
-        return exit_lock_lost;
+        int code = exit_error;
+        try {
+            code = run_child(token, signals);
+        } catch (const CommandFailure&) {
+            leave();
+            throw;
+        }
+        const Lease lease = keeper_->lease();
+        if (!leave() || is_released_by_command_) return code;
+        if (lease.ended_by.empty() && !lookout_->account().empty())
+            messages_.say(lookout_->account(), Tone::bad);
+        if (code == exit_lock_lost) return code;
+        throw exit_with(
+            exit_lock_lost,
+            "lock lost before the command finished; its exit code was " + std::to_string(code));
     }
 
     // Its time counts from the first try to make the session, and others may have followed. While
     // no command runs nothing is at risk, and a keep-alive may still be confirmed. False: a signal
     // came.
     bool renew_late_lease() const {
-        const auto deadline = BootClock::now() + std::min(options_.ttl, renewal_patience);
+        const auto deadline = BootClock::now() + std::min(ttl_, renewal_patience);
         for (;;) {
             keeper_->take_news();
             const Lease lease = keeper_->lease();
@@ -242,43 +271,46 @@ private:
         }
     }
 
-    void say_that_nothing_starts() const {
-        complaint_ = "lock lost before the command was started";
+    static CommandFailure lost_before_start() {
+        return exit_with(exit_lock_lost, "lock lost before the command was started");
     }
 
     int run_child(std::uint64_t token, SignalQueue& signals) {
         const bool share_terminal = others_may_need_the_terminal();
         const auto decision =
             judge_loss(keeper_->lease(), options_.on_lost, LossStage::held, {}, BootClock::now());
-        if (decision.stage != LossStage::held) {
-            say_that_nothing_starts();
-            return exit_lock_lost;
-        }
-        const auto child = Child::start(
-            {.command = options_.command,
-             .environment = context_.for_command({{"GAVEL_LOCK_NAME", options_.name},
-                                                  {"GAVEL_LOCK_TOKEN", std::to_string(token)},
-                                                  {"GAVEL_SESSION", session_}}),
-             .signal_mask = waiting_signals_.mask_before(),
-             .signal_when_parent_dies = signal_when_we_die(),
-             .take_terminal = true});
-        if (!child) {
-            complaint_ =
-                "cannot run " + options_.command.front() + ": " + ::strerror(child.error().error);
-            return child.error().exit_code();
-        }
-        Child running = *child;
-        return supervise(running, signals, *keeper_,
-                         {.lock = options_.name,
-                          .session = session_,
-                          .on_lost = options_.on_lost,
-                          .within_another = !context_.held_lock.empty(),
-                          .within_a_watch = ::getenv("GAVEL_EVENT") != nullptr,
-                          .shares_terminal = share_terminal},
-                         messages_);
+        if (decision.stage != LossStage::held) throw lost_before_start();
+        Variables environment = command_environment(context_.endpoints);
+        auto sessions = context_.enclosing_sessions;
+        sessions.push_back(session_);
+        environment.insert({{"GAVEL_LOCK_NAME", options_.name},
+                            {"GAVEL_LOCK_TOKEN", std::to_string(token)},
+                            {"GAVEL_SESSION", session_},
+                            {"GAVEL_ENCLOSING_SESSIONS", join_list(sessions, ",")}});
+        const Lease lease = keeper_->lease();
+        Warden warden({.session = session_,
+                       .stop_signal = signal_when_we_die(),
+                       .grace = lease.grace(),
+                       .slack = std::min(lease.ttl / 40, milliseconds{250}),
+                       .kill_at = lease.kill_due()});
+        auto running = require(Child::start({.command = context_.command,
+                                             .environment = environment,
+                                             .signal_mask = waiting_signals_.mask_before(),
+                                             .signal_when_parent_dies = signal_when_we_die(),
+                                             .take_terminal = true,
+                                             .warden = &warden}));
+        const int code = supervise(running, warden, signals, *keeper_,
+                                   {.lock = options_.name,
+                                    .session = session_,
+                                    .on_lost = options_.on_lost,
+                                    .within_another = !context_.held_lock.empty(),
+                                    .within_a_watch = ::getenv("GAVEL_EVENT") != nullptr,
+                                    .shares_terminal = share_terminal},
+                                   messages_);
+        is_released_by_command_ = warden.is_released();
+        return code;
     }
 
-    // For the moment before there is a warden, and in case that is killed, too.
     int signal_when_we_die() const {
         switch (options_.on_lost) {
             case OnLost::term:
@@ -294,41 +326,44 @@ private:
     // What was not got needs no word about what lapses by itself.
     enum class Farewell { told, quiet };
 
-    // Releases the lock or leaves its queue, and ends the session. True: the lock had been broken.
+    // Releases the lock or leaves its queue, and ends the session. Returns whether the lock had
+    // been lost.
     bool leave(Farewell farewell = Farewell::told) {
         const bool was_over = keeper_ && keeper_->lease().is_over();
         keeper_.reset();
         if (session_.empty()) return false;
         Client client(context_.endpoints);  // One that no signal interrupts.
-        Call release = release_lock_call(options_.name, session_);
-        release.patience = tidy_patience;
-        release.attempt_limit = tidy_attempt_limit;
-        const auto released = client.call(release);
-
-        Call end = end_session_call(session_);
-        end.patience = tidy_patience;
-        end.attempt_limit = tidy_attempt_limit;
-        const auto ended = client.call(end);
+        const auto tidy = [&client](Call call) {
+            call.patience = tidy_patience;
+            call.attempt_limit = tidy_attempt_limit;
+            return client.call(call);
+        };
+        const auto released = tidy(release_lock_call(options_.name, session_));
+        const auto ended = tidy(end_session_call(session_));
         const bool is_anothers = (!ended && is_not_the_owners(ended.error())) ||
                                  (!released && is_not_the_owners(released.error()));
         // An identity that was thrown out is forbidden to end a session that is no more.
-        const bool done = ended || released ||
-                          (ended.error().code == "forbidden" && !is_anothers) ||
+        const auto is_thrown_out = [&](const Failure& failure) {
+            return failure.code == "forbidden" && !failure.is_foreign && !is_anothers;
+        };
+        const bool done = ended || released || is_thrown_out(ended.error()) ||
                           (ended.error().status == 404 && !ended.error().is_foreign);
         if (!done && farewell == Farewell::told) {
             messages_.say("could not end session " + session_ +
                           " (it will expire after its TTL): " + describe(ended.error()));
         }
         if (released || !lookout_) return false;
-        // A refusal may also follow a release by the command itself, a first try whose answer was
-        // lost, or a lapse after the command's end. Members that are silent are not asked again.
+        // Members that are silent are not asked again.
         const auto sight = done ? lookout_->check(client, {.per_member = tidy_attempt_limit,
                                                            .total = tidy_patience})
                                 : BreakDetector::Status::unknown;
+        // A refusal may also follow a first try whose response was lost.
+        const Failure& refusal = released.error();
+        const bool was_gone = !refusal.was_in_doubt && !refusal.is_foreign &&
+                              (refusal.code == "not-holder" || refusal.code == "session-not-found");
+        if (was_gone) return true;
         // An owner is never forbidden to release what it still holds.
-        if (sight == BreakDetector::Status::unknown && released.error().code == "forbidden" &&
-            !is_anothers)
-            return true;
+        if (sight == BreakDetector::Status::unknown && is_thrown_out(refusal)) return true;
         const bool is_turned_away = is_anothers || (!ended && ended.error().status == 401);
         if (sight == BreakDetector::Status::unknown && !was_over)
             messages_.say(
@@ -341,71 +376,79 @@ private:
 
     const Context& context_;
     const LockOptions& options_;
+    const milliseconds ttl_ = options_.ttl.value_or(std::chrono::seconds{15});
     MessageQueue& messages_;
-    std::string& complaint_;
     SignalQueue waiting_signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     Client client_;
     std::optional<Clock::time_point> deadline_{};
     std::string session_{};
+    bool is_released_by_command_ = false;
     std::optional<BreakDetector> lookout_{};  // Once the command is to run.
     std::optional<SessionKeeper> keeper_{};
 };
 
-}  // namespace
-
+// A session, the lock, the command under it, and everything undone.
 int run_under_lock(const Context& context, const LockOptions& options) {
+    if (context.command.empty())
+        throw UsageError{"lock: missing the command to run; use gavel lock NAME -- COMMAND"};
     // Standard error may be slow. By then the session has ended, and signals act again.
-    std::string complaint;
-    MessageQueue messages(context);
-    const int code = LockRun(context, options, messages, complaint).run();
-    if (!complaint.empty()) messages.say(complaint, Tone::bad);
+    MessageQueue messages(context.err, context.err_color);
+    int code = exit_error;
+    try {
+        code = LockRun(context, options, messages).run();
+    } catch (const CommandFailure& failure) {
+        if (!failure.message.empty()) messages.say(failure.message, Tone::bad);
+        context.distinct_code = failure.distinct_code;
+        code = failure.exit_code;
+    }
     messages.finish();
     return code;
 }
 
-void add_lock_command(CLI::App& app, Action& action) {
-    struct Flags {
-        LockOptions options{};
-        std::optional<milliseconds> ttl{};
-    };
-    auto flags = std::make_shared<Flags>();
-    auto* command = app.add_subcommand("lock", "Run a command while holding a lock");
-    command->footer(
-        "The command receives GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN (the fencing token) "
-        "and\nGAVEL_SESSION in its environment. The '--' before the command is optional.\nExit "
-        "code: that of the command, or 122 if the lock was lost.");
-    command->add_option("NAME", flags->options.name, "Name of the lock")->required();
-    add_duration(
-        *command, "--ttl", flags->ttl,
+}  // namespace
+
+void add_lock_command(Command& app) {
+    auto& command = app.add_command(
+        "lock", "Run a command while holding a lock",
+        {.group = HelpGroup::locks,
+         .child_mark = "--",
+         .reports_omissions = false,
+         .examples = "gavel lock deploy -- ./deploy.sh\n"
+                     "gavel lock nightly-report --no-wait -- ./report.sh\n"
+                     "gavel lock builds --limit 3 --timeout 10m -- make",
+         .footer =
+             "The command receives GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN (the fencing token) and\n"
+             "GAVEL_SESSION in its environment, and uses the same cluster and credentials.\n"
+             "If the lock is lost, all of its processes are stopped. The '--' before the\n"
+             "command is optional. Exit code: that of the command, or 122 if the lock was lost.",
+         .manual =
+             "Creates a session, waits in the lock's queue and runs the command, then releases the "
+             "lock and ends the session. Keep-alives are sent every third of the TTL, and at least "
+             "every 5 seconds. If none is confirmed for half of the TTL, gavel prints a warning. "
+             "The command and its descendants receive SIGTERM at three quarters of the TTL and "
+             "SIGKILL at nine tenths, so that they have exited before another client can acquire "
+             "the lock. Gavel cannot stop work on a frozen or remote host; there, the protected "
+             "resource must check the fencing token."});
+    auto& options = command.runs(run_under_lock);
+    command.add_argument("NAME", options.name, "Name of the lock");
+    command.add_duration(
+        "--ttl", options.ttl,
         "Session TTL: the lock is released this long after the last keep-alive (default: 15s)",
         std::chrono::seconds{1}, std::chrono::hours{24});
-    command->add_flag("--shared", flags->options.shared, "Acquire the lock in shared mode");
-    add_number(*command, "--limit", flags->options.limit,
-               "Allow at most this many holders (a semaphore)", 1);
-    auto* timeout = add_duration(*command, "--timeout", flags->options.timeout,
-                                 "Exit with 124 if the lock is not acquired within this time");
+    command.add_flag("--shared", options.shared, "Acquire the lock in shared mode");
+    command.add_number("--limit", options.limit, "Allow at most this many holders (a semaphore)",
+                       1);
+    auto* timeout = command.add_duration(
+        "--timeout", options.timeout,
+        "Wait this long, also through an outage; exit with 124 if the lock is still held");
     command
-        ->add_flag("--no-wait", flags->options.no_wait,
-                   "Exit with 123 if the lock is not available immediately")
+        .add_flag("--no-wait", options.no_wait,
+                  "Exit with 123 if the lock is not available immediately")
         ->excludes(timeout);
-    add_choice(
-        *command, "--on-lost", {"term", "kill", "none"},
-        [flags](std::size_t chosen) {
-            constexpr std::array choices{OnLost::term, OnLost::kill, OnLost::none};
-            flags->options.on_lost = choices.at(chosen);
-        },
+    command.add_choice(
+        "--on-lost", options.on_lost,
+        {{"term", OnLost::term}, {"kill", OnLost::kill}, {"none", OnLost::none}},
         "Signal for the command if the lock is lost; term is followed by kill (default: term)");
-    command->callback([&action, flags] {
-        if (flags->ttl) flags->options.ttl = *flags->ttl;
-        action = [flags](Context& context) {
-            if (context.command.empty()) {
-                context.say("lock: missing the command to run; use gavel lock NAME -- COMMAND");
-                return exit_usage;
-            }
-            flags->options.command = context.command;
-            return run_under_lock(context, flags->options);
-        };
-    });
 }
 
 }  // namespace gavel::cli

@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "base/hex.h"
 #include "cli/client/api_call.h"
-#include "cli/client/endpoint.h"
 #include "cli/common/duration.h"
 #include "cli/common/json.h"
 #include "cli/output/holders.h"
-#include "cli/output/render.h"
 
 namespace gavel::cli {
 
@@ -24,19 +23,18 @@ using EndKind = LockWaitEnd::Kind;
 constexpr milliseconds longest_wait = std::chrono::minutes{10};
 constexpr milliseconds answer_time{3000};
 constexpr milliseconds account_time{1000};  // For what is good to know, and no more.
+// A waiter that was killed leaves the queue after this time. A live one reconnects sooner. If its
+// member fails, the cluster keeps its place for as long as its session lives.
+constexpr milliseconds leave_after{2000};
 constexpr milliseconds first_wait_pause{50};
 constexpr milliseconds longest_wait_pause{1000};
 
 std::string held_sentence(const LockWait& wait, const Failure& failure) {
     const auto problem = parse_json(failure.body);
     std::string sentence = "waiting for " + wait.lock;
-    if (!problem.is_object()) return sentence;
-    for (const auto& holder : problem.value("holders", nlohmann::json::array())) {
-        const std::string name = text_of(holder, "session_name");
-        sentence += ", held by " + text_of(holder, "session");
-        if (!name.empty()) sentence += " (" + name + ")";
-    }
-    const std::uint64_t count = problem.value("holder_count", std::uint64_t{0});
+    for (const auto& holder : texts_in(problem, "holders", session_label))
+        sentence += ", held by " + holder;
+    const std::uint64_t count = number_in(problem, "holder_count");
     if (count > 1) sentence += " and " + std::to_string(count - 1) + " more";
     return sentence;
 }
@@ -83,7 +81,7 @@ private:
     bool finds_one(milliseconds patience) {
         const Call ask{.target = "/v1/sessions/" + percent_encode(wait_.session),
                        .attempt_limit = patience};
-        for (std::size_t left = client_.endpoints().size(); left > 0; --left) {
+        for (std::size_t left = client_.round_length(); left > 0; --left) {
             const auto answer = client_.attempt(ask);
             if (answer || !answer.error().retryable) return true;
         }
@@ -92,7 +90,7 @@ private:
 
     milliseconds round() const {
         return patience_.value_or(milliseconds{0}) *
-               static_cast<std::int64_t>(client_.endpoints().size());
+               static_cast<std::int64_t>(client_.round_length());
     }
 
     Client& client_;
@@ -107,12 +105,37 @@ Call acquire_call(const LockWait& wait, milliseconds how_long, const Scout& scou
     // A member that falls silent must leave time to hear of the grant from another one.
     const milliseconds share = std::max(how_long / 2, answer_time);
     const bool leaves_time = wait.deadline && scout.has_time_in(how_long - share);
-    return {
-        .method = "PUT",
-        .target = "/v1/locks/" + percent_encode(wait.lock) + "?wait=" + format_duration(how_long),
-        .body = body.dump(),
-        .attempt_limit = std::min(wait.poll, leaves_time ? share : how_long + answer_time),
-        .is_long_poll = how_long.count() > 0};
+    return {.method = "PUT",
+            .target = "/v1/locks/" + percent_encode(wait.lock) +
+                      "?wait=" + format_duration(how_long) +
+                      (how_long.count() > 0 ? "&leave_after=" + format_duration(leave_after) : ""),
+            .body = body.dump(),
+            .attempt_limit = std::min(wait.poll, leaves_time ? share : how_long + answer_time),
+            .is_long_poll = how_long.count() > 0};
+}
+
+// The cluster sees no cycle here, because each `gavel lock` has a session of its own.
+std::optional<Failure> find_deadlock(Client& client, const LockWait& wait, const Failure& refusal) {
+    const auto problem = parse_json(refusal.body);
+    const auto holders = array_in(problem, "holders");
+    const auto holds_lock = [&](const std::string& session) {
+        const auto is_it = [&](const auto& holder) {
+            return text_of(holder, "session") == session;
+        };
+        if (std::any_of(holders.begin(), holders.end(), is_it)) return true;
+        // The refusal names only the first holders of a shared lock.
+        if (number_in(problem, "holder_count") <= holders.size()) return false;
+        const auto shown = call_json(client, {.target = "/v1/sessions/" + percent_encode(session),
+                                              .attempt_limit = account_time,
+                                              .patience = account_time});
+        return shown && std::ranges::count(texts_in(*shown, "held"), wait.lock) > 0;
+    };
+    const auto found = std::ranges::find_if(wait.enclosing_sessions, holds_lock);
+    if (found == wait.enclosing_sessions.end()) return std::nullopt;
+    return Failure{.status = refusal.status,
+                   .code = "deadlock",
+                   .detail = wait.lock + " is held by an enclosing gavel lock (session " + *found +
+                             "), and locks are not reentrant"};
 }
 
 // What an attempt without a grant means; nothing: try again.
@@ -127,6 +150,20 @@ std::optional<LockWaitEnd> judge(const LockWait& wait, const Failure& failure) {
     }
     if (failure.retryable && !wait.no_wait) return std::nullopt;
     return LockWaitEnd{.kind = EndKind::failed, .failure = failure};
+}
+
+// The last request of the wait got no response from the cluster, so it is asked once more whether
+// the lock is held.
+LockWaitEnd conclude_at_deadline(Client& client, const LockWait& wait, const Scout& scout) {
+    Call call = acquire_call(wait, milliseconds{0}, scout);
+    call.patience = account_time;
+    call.attempt_limit = account_time / 2;
+    const auto answer = client.call(call);
+    if (answer) return read_grant(*answer);
+    const Failure& failure = answer.error();
+    if (failure.code == "lock-held") return {.kind = EndKind::timed_out, .failure = failure};
+    if (failure.is_outage()) return {.kind = EndKind::outage, .failure = failure};
+    return judge(wait, failure).value_or(LockWaitEnd{.failure = failure});
 }
 
 }  // namespace
@@ -144,11 +181,15 @@ LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
         const auto answer = wait.no_wait ? client.call(call) : client.attempt(call);
         if (answer) return read_grant(*answer);
         const Failure& failure = answer.error();
+        const bool held = failure.code == "lock-held";
+        if (held && !told) {
+            if (auto deadlock = find_deadlock(client, wait, failure))
+                return {.kind = EndKind::failed, .failure = *std::move(deadlock)};
+        }
         if (const auto end = judge(wait, failure)) return *end;
 
         if (failure.code == "timed-out")
             scout.turn_to_a_living_member(call.attempt_limit < std::min(how_long, wait.poll));
-        const bool held = failure.code == "lock-held";
         if (held && how_long.count() == 0) scout.note_answer(Clock::now() - sent);
         if (held && !told) on_held(held_sentence(wait, failure));
         told = told || held;
@@ -158,7 +199,8 @@ LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
         how_long = longest_wait;
         if (wait.deadline) {
             const auto left = std::chrono::ceil<milliseconds>(*wait.deadline - Clock::now());
-            if (left.count() <= 0) return {.kind = EndKind::timed_out, .failure = failure};
+            if (left.count() <= 0 && held) return {.kind = EndKind::timed_out, .failure = failure};
+            if (left.count() <= 0) return conclude_at_deadline(client, wait, scout);
             to_deadline = left <= how_long;
             how_long = std::min(how_long, left);
         }

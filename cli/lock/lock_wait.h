@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/client/client.h"
 
@@ -16,7 +17,8 @@ struct LockWait {
     std::optional<std::chrono::steady_clock::time_point> deadline{};  // None: for ever.
     bool no_wait = false;
     bool shared = false;
-    std::optional<std::uint64_t> limit{};  // How many may share it.
+    std::optional<std::uint64_t> limit{};           // How many may share it.
+    std::vector<std::string> enclosing_sessions{};  // These cannot release before this wait ends.
     // How long one request is left open. A place in the queue belongs to the session, so a repeat
     // through another member keeps it, and a member that has fallen silent costs no more than this.
     // A proxy takes a member for dead that is silent for longer; the least patient ones after 30 s.
@@ -24,10 +26,11 @@ struct LockWait {
 };
 
 struct LockWaitEnd {
-    enum class Kind { granted, busy, timed_out, interrupted, session_ended, lost, failed };
+    // `timed_out` means that the lock was held at the deadline, and `outage` that no member told.
+    enum class Kind { granted, busy, timed_out, outage, interrupted, session_ended, lost, failed };
     Kind kind = Kind::failed;
     std::uint64_t token = 0;  // Of a grant.
-    Failure failure{};        // Of `failed`; of `busy` and `timed_out` what was heard last.
+    Failure failure{};        // This is the last one, unless the lock was granted.
 };
 
 // Waits in the queue of a lock until it is granted. `on_held` gets one sentence that says who

@@ -1,15 +1,15 @@
 #include "cli/lock/session_keeper.h"
 
-#include <signal.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <functional>
-#include <memory>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/hex.h"
+#include "cli/common/json.h"
+#include "cli/output/holders.h"
+#include "cli/process/signals.h"
 
 namespace gavel::cli {
 
@@ -24,15 +24,11 @@ constexpr BreakDetector::TimeLimits look_patience{.per_member = milliseconds{300
 
 void raise_event(int fd) { ::eventfd_write(fd, 1); }
 
-// The thread takes no signals: they are for whoever polls for them.
-std::thread start_deaf(std::function<void()> work) {
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    const auto hear_again = [](sigset_t* mask) { pthread_sigmask(SIG_SETMASK, mask, nullptr); };
-    const std::unique_ptr<sigset_t, decltype(hear_again)> deafness(&before, hear_again);
-    return std::thread(std::move(work));
+// Five attempts fit between a keep-alive that is due and the loss of the lock, so that frozen
+// members leave time to ask the others. A short TTL gets fewer, because a response takes time.
+milliseconds keep_alive_limit(milliseconds ttl) {
+    const auto least = std::clamp(ttl / 6, milliseconds{100}, milliseconds{500});
+    return std::clamp(ttl / 12, least, milliseconds{3000});
 }
 
 }  // namespace
@@ -40,19 +36,18 @@ std::thread start_deaf(std::function<void()> work) {
 SessionKeeper::SessionKeeper(std::vector<Endpoint> endpoints, std::string session, milliseconds ttl,
                              BootClock::time_point confirmed)
     : session_(std::move(session)),
-      stop_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      news_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      client_(std::move(endpoints), stop_fd_),
+      stop_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      news_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      endpoints_(std::move(endpoints)),
+      client_(endpoints_, stop_.get()),
       lease_{.ttl = ttl, .confirmed = confirmed} {
-    thread_ = start_deaf([this] { run(); });
+    thread_ = start_thread_without_signals([this] { run(); });
 }
 
 SessionKeeper::~SessionKeeper() {
-    raise_event(stop_fd_);
+    raise_event(stop_.get());
     thread_.join();
     if (looker_.joinable()) looker_.join();
-    ::close(stop_fd_);
-    ::close(news_fd_);
 }
 
 Lease SessionKeeper::lease() const {
@@ -67,7 +62,7 @@ std::string SessionKeeper::trouble() const {
 
 void SessionKeeper::take_news() const {
     eventfd_t count = 0;
-    ::eventfd_read(news_fd_, &count);
+    ::eventfd_read(news_.get(), &count);
 }
 
 void SessionKeeper::run() {
@@ -83,40 +78,49 @@ void SessionKeeper::run() {
 }
 
 void SessionKeeper::look_out_with(BreakDetector& lookout) {
-    looker_ = start_deaf([this, &lookout] { look_out(lookout); });
+    looker_ = start_thread_without_signals([this, &lookout] { look_out(lookout); });
 }
 
 void SessionKeeper::look_out(BreakDetector& lookout) {
-    Client client(client_.endpoints(), stop_fd_);
-    do {
+    Client client(endpoints_, stop_.get());
+    for (auto status = BreakDetector::Status::intact;
+         status == BreakDetector::Status::intact || status == BreakDetector::Status::unknown;
+         status = lookout.check(client, look_patience)) {
         if (!client.pause(look_interval)) return;
-    } while (lookout.check(client, look_patience) != BreakDetector::Status::broken);
+    }
     const std::lock_guard lock(mutex_);
     lease_.broken = true;
-    raise_event(news_fd_);
+    raise_event(news_.get());
 }
 
 BootClock::time_point SessionKeeper::keep_alive() {
     const auto ttl = lease().ttl;
     const auto sent = BootClock::now();
-    // A member that hangs must leave time to ask another one.
-    const auto answer = client_.attempt(
-        {.method = "POST",
-         .target = "/v1/sessions/" + percent_encode(session_) + "/keepalive",
-         .attempt_limit = std::clamp(ttl / 6, milliseconds{100}, milliseconds{3000})});
+    const auto answer =
+        client_.attempt({.method = "POST",
+                         .target = "/v1/sessions/" + percent_encode(session_) + "/keepalive",
+                         .attempt_limit = keep_alive_limit(ttl)});
 
     const std::lock_guard lock(mutex_);
     if (answer) {
         lease_.confirmed = sent;
         trouble_.clear();
-        raise_event(news_fd_);
+        raise_event(news_.get());
         return lease_.keepalive_due();
     }
     // An owner is never forbidden a session that lives.
-    lease_.ended = answer.error().code == "session-not-found" || answer.error().code == "forbidden";
-    trouble_ = describe(answer.error());
-    if (lease_.ended) raise_event(news_fd_);
-    return BootClock::now() + std::clamp(ttl / 30, milliseconds{20}, milliseconds{500});
+    const Failure& failure = answer.error();
+    lease_.ended =
+        !failure.is_foreign && (failure.code == "session-not-found" || failure.code == "forbidden");
+    const auto problem = parse_json(failure.body);
+    lease_.asked = lease_.ended && problem.contains("asked_to_let_go");
+    if (lease_.asked) {
+        const auto& request = problem.at("asked_to_let_go");
+        lease_.ended_by = ending_account(request, "ended the session", text_of(request, "reason"));
+    }
+    trouble_ = describe(failure);
+    if (lease_.ended) raise_event(news_.get());
+    return sent + std::clamp(ttl / 30, milliseconds{20}, milliseconds{500});
 }
 
 }  // namespace gavel::cli

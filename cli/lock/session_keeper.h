@@ -6,8 +6,9 @@
 #include <thread>
 #include <vector>
 
+#include "base/descriptor.h"
 #include "cli/client/client.h"
-#include "cli/lock/break_detector.h"
+#include "cli/lock/handover.h"
 #include "cli/lock/lease.h"
 
 namespace gavel::cli {
@@ -25,7 +26,7 @@ public:
     SessionKeeper(const SessionKeeper&) = delete;
     SessionKeeper& operator=(const SessionKeeper&) = delete;
 
-    // Keep-alives may be hours apart, and a session with further locks outlives a break. The looks
+    // A session with further locks outlives an immediate break of this one. The looks
     // have a thread and a client of their own, so that they cannot hold up or misdirect a
     // keep-alive. The lookout is that thread's until this object is no more.
     void look_out_with(BreakDetector& lookout);
@@ -33,7 +34,7 @@ public:
     Lease lease() const;
     // Why the last keep-alive failed; empty when it did not.
     std::string trouble() const;
-    int fd() const { return news_fd_; }
+    int fd() const { return news_.get(); }
     // From now on `fd()` tells of later news.
     void take_news() const;
 
@@ -44,8 +45,9 @@ private:
     void look_out(BreakDetector& lookout);
 
     const std::string session_;
-    const int stop_fd_;
-    const int news_fd_;
+    const Descriptor stop_;
+    const Descriptor news_;
+    const std::vector<Endpoint> endpoints_;
     Client client_;
     mutable std::mutex mutex_;  // Guards lease_ and trouble_.
     Lease lease_;

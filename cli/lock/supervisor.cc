@@ -11,18 +11,15 @@
 
 #include "base/descriptor.h"
 #include "base/invariant.h"
-#include "cli/common/duration.h"
 #include "cli/exit_code.h"
-#include "cli/lock/child_watchdog.h"
-#include "cli/lock/resume_monitor.h"
+#include "cli/lock/jeopardy.h"
+#include "cli/process/job_monitors.h"
 
 namespace gavel::cli {
 
 namespace {
 
-// Nothing tells when the last one of a group has ended whose leader has.
-constexpr std::chrono::milliseconds group_interval{20};
-// Nor that `fg` has brought us to the foreground, when only the child was stopped.
+// Nothing tells that `fg` has brought us to the foreground, when only the child was stopped.
 constexpr std::chrono::milliseconds terminal_interval{100};
 // Nor when one of the group stops itself that was told too late that it has the terminal.
 constexpr std::chrono::seconds told_too_late{2};
@@ -54,19 +51,15 @@ private:
     const Descriptor fd_;
 };
 
-// A `gavel lock` around this one kills it when that lock is about to pass on: no time is left then.
-OnLost task_of_warden(const Tenure& tenure) {
-    return tenure.within_another && tenure.on_lost == OnLost::term ? OnLost::kill : tenure.on_lost;
-}
-
 // What a script starts with & ignores INT and reads no terminal. It must leave the script its own.
 bool may_take_terminal() { return !is_ignored(SIGINT) || ::isatty(STDIN_FILENO) == 1; }
 
 class Supervisor {
 public:
-    Supervisor(Child& child, SignalQueue& signals, const SessionKeeper& keeper,
+    Supervisor(Child& child, Warden& warden, SignalQueue& signals, const SessionKeeper& keeper,
                const Tenure& tenure, MessageQueue& messages)
         : child_(child),
+          warden_(warden),
           signals_(signals),
           keeper_(keeper),
           on_lost_(tenure.on_lost),
@@ -74,23 +67,18 @@ public:
           is_run_by_gavel_(tenure.within_another || tenure.within_a_watch),
           shares_terminal_(tenure.shares_terminal),
           messages_(messages),
-          jeopardy_(tenure.lock, tenure.session, tenure.on_lost),
-          warden_(child.pid(), keeper.lease(), task_of_warden(tenure)) {}
+          jeopardy_(tenure.lock, tenure.session, tenure.on_lost) {}
 
     int run() {
-        if (on_lost_ != OnLost::none && !warden_.is_running()) {
-            messages_.say(
-                "cannot start the watchdog process; the command will keep running if gavel is "
-                "killed",
-                Tone::warning);
-        }
         for (;;) {
             pass_signals_on();
             // The lease comes before the child is woken from a stop: it must not run without it.
             judge();
             look_for_survivors();
             if (const auto code = child_.poll()) {
-                if (!awaits_others())
+                if (warden_.was_killed())
+                    messages_.say("killed the command, because lock-warden was killed", Tone::bad);
+                if (!awaits_others(*code))
                     return stage_ == LossStage::held && !warden_.has_killed()
                                ? cut_short_.value_or(*code)
                                : exit_lock_lost;
@@ -107,39 +95,47 @@ public:
     }
 
 private:
-    // The lock covers what the child has left in its group.
-    bool awaits_others() {
+    // The lock covers what the child has left in the Unix session. Unless the child has succeeded,
+    // the lock covers all its descendants.
+    bool awaits_others(int code) {
         const auto now = BootClock::now();
         if (!ended_at_) {
             ended_at_ = now;
             child_.take_terminal_back();
+            // Otherwise, `timeout 1h WORK` would outlive its terminated script, and keep the lock.
+            if (termination_ != 0 && stage_ == LossStage::held)
+                warden_.signal_other_groups(termination_);
+            // Only the exit code shows a Ctrl-C that reached the child through the terminal.
+            const bool has_succeeded = code == exit_success && termination_ != SIGTERM;
+            if (!has_succeeded && stage_ == LossStage::held) warden_.terminate_detached();
         }
-        if (!child_.has_left_others()) return false;
+        if (!warden_.has_processes()) return false;
         if (stage_ == LossStage::lost && (!killed_at_ || told_of_survivors_)) return false;
         if (stage_ == LossStage::held && now >= *ended_at_ + ending_time &&
             !std::exchange(told_of_others_, true)) {
             messages_.say(
-                "the command has exited; holding the lock for the processes that remain in process "
-                "group " +
-                    std::to_string(child_.pid()),
+                "the command has exited; holding the lock until its background processes exit",
                 Tone::warning);
         }
-        wake_up_ = std::min(wake_up_, now + (told_of_others_ ? terminal_interval : group_interval));
+        if (now < *ended_at_ + ending_time) wake_up_ = std::min(wake_up_, *ended_at_ + ending_time);
         return true;
     }
 
     void pass_to_others(int signal) {
         if (signal == SIGTSTP) {
-            child_.signal(SIGSTOP);  // A group of orphans does not heed TSTP.
+            warden_.signal_session(SIGSTOP);  // A group of orphans does not heed TSTP.
             ::raise(SIGTSTP);
             let_in(SIGTSTP);
             judge();
-            child_.signal(SIGCONT);
+            warden_.signal_session(SIGCONT);
         } else if (signal == SIGINT || signal == SIGQUIT || signal == SIGTERM) {
-            child_.signal(SIGTERM);  // A shell makes what it starts with & deaf to the other two.
-            if (!stays_ignored(signal)) cut_short_ = exit_by_signal(signal);
+            // A shell makes what it starts with & deaf to the other two.
+            warden_.signal_session(SIGTERM);
+            if (stays_ignored(signal)) return;
+            warden_.terminate_detached();
+            cut_short_ = exit_by_signal(signal);
         } else if (signal == SIGHUP || signal == SIGUSR1 || signal == SIGUSR2) {
-            child_.signal(signal);
+            warden_.signal_session(signal);
         }
     }
 
@@ -148,11 +144,11 @@ private:
         if (!killed_at_ || told_of_survivors_) return;
         if (BootClock::now() < *killed_at_ + ending_time) {
             wake_up_ = std::min(wake_up_, *killed_at_ + ending_time);
-        } else if (!child_.poll() || child_.has_left_others()) {
+        } else if (warden_.has_processes()) {
             told_of_survivors_ = true;
-            messages_.say("cannot kill process group " + std::to_string(child_.pid()) +
-                              "; it is still running without the lock",
-                          Tone::bad);
+            messages_.say(
+                "cannot kill all processes of the command; some are still running without the lock",
+                Tone::bad);
         }
     }
 
@@ -172,6 +168,8 @@ private:
                 let_others_have_the_terminal();
             } else if (*signal != SIGCHLD && *signal != SIGPIPE) {
                 stops_with_us_ = stops_with_us_ || *signal == SIGTSTP;
+                if ((*signal == SIGTERM || *signal == SIGHUP) && !stays_ignored(*signal))
+                    termination_ = *signal;
                 child_.signal(*signal);
             }
         }
@@ -186,12 +184,16 @@ private:
 
     void judge() {
         keeper_.take_news();
+        if (stage_ == LossStage::held && warden_.is_released()) {
+            wake_up_ = BootClock::time_point::max();
+            return;
+        }
         Lease lease = keeper_.lease();
         // A keep-alive that is confirmed afterwards brings nobody back.
         if (warden_.has_killed()) lease.confirmed = BootClock::now() - lease.ttl;
         const auto now = BootClock::now();
         const auto decision = judge_loss(lease, on_lost_, stage_, next_look_, now);
-        if (decision.signal != 0) child_.signal(decision.signal);
+        if (decision.signal != 0) warden_.stop(decision.signal);
         if (decision.signal == SIGKILL) killed_at_ = now;
         warden_.set_deadline(decision.stage == LossStage::held
                                  ? lease.kill_due()
@@ -209,15 +211,12 @@ private:
     void tell(const LossDecision& decision, const Lease& lease) const {
         std::string why = "no keep-alive was confirmed in time";
         if (lease.ended) why = "the session expired or was closed";
-        if (lease.broken) why = "another client broke the lock";
-        if (decision.signal == SIGTERM) {
-            messages_.say("lock lost: " + why + "; sending SIGTERM to the command", Tone::bad);
-        } else if (decision.signal == SIGKILL) {
-            messages_.say("lock lost: " + why + "; killing the command", Tone::bad);
-        } else {
-            messages_.say("lock lost: " + why + "; the command is still running without the lock",
-                          Tone::bad);
-        }
+        if (lease.broken) why = "the session no longer holds it";
+        if (!lease.ended_by.empty()) why = lease.ended_by;
+        const char* consequence = "the command is still running without the lock";
+        if (decision.signal == SIGTERM) consequence = "sending SIGTERM to the command";
+        if (decision.signal == SIGKILL) consequence = "killing the command";
+        messages_.say("lock lost: " + why + "; " + consequence, Tone::bad);
     }
 
     // What a child needs that asks for it, or has just been given it.
@@ -277,6 +276,7 @@ private:
     }
 
     Child& child_;
+    Warden& warden_;
     SignalQueue& signals_;
     const SessionKeeper& keeper_;
     const OnLost on_lost_;
@@ -286,7 +286,7 @@ private:
     MessageQueue& messages_;
     BootTimer timer_{};
     Jeopardy jeopardy_;
-    ChildWatchdog warden_;
+    int termination_ = 0;  // This is the last SIGTERM or SIGHUP that was forwarded.
     std::optional<BootClock::time_point> ended_at_{};  // Of the child; its group may go on.
     std::optional<BootClock::time_point> killed_at_{};
     bool told_of_others_ = false;
@@ -301,9 +301,9 @@ private:
 
 }  // namespace
 
-int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
-              MessageQueue& messages) {
-    const int code = Supervisor(child, signals, keeper, tenure, messages).run();
+int supervise(Child& child, Warden& warden, SignalQueue& signals, const SessionKeeper& keeper,
+              const Tenure& tenure, MessageQueue& messages) {
+    const int code = Supervisor(child, warden, signals, keeper, tenure, messages).run();
     child.take_terminal_back();
     return code;
 }

@@ -1,12 +1,10 @@
 #pragma once
 
-#include <iosfwd>
 #include <string>
 
-#include "cli/lock/jeopardy.h"
 #include "cli/lock/lease.h"
 #include "cli/lock/session_keeper.h"
-#include "cli/output/message_queue.h"
+#include "cli/output/streams.h"
 #include "cli/process/child.h"
 #include "cli/process/signals.h"
 
@@ -23,10 +21,10 @@ struct Tenure {
 };
 
 // Watches over a child that runs under a lock: passes signals on, judges the loss of the session
-// and tells when it is in jeopardy, and hands the terminal to and fro. Returns once the child's
-// whole group has ended: the child's exit code, or 122 if the lock was lost.
-int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
-              MessageQueue& messages);
+// and tells when it is in jeopardy, and hands the terminal to and fro. Returns once the warden has
+// no processes left: the child's exit code, or 122 if the lock was lost.
+int supervise(Child& child, Warden& warden, SignalQueue& signals, const SessionKeeper& keeper,
+              const Tenure& tenure, MessageQueue& messages);
 
 // The same without a lock: returns the child's exit code; `signalled` becomes the signal that was
 // passed on to it last, but TERM and HUP stay. A child that wants the terminal needs SIGCONT among

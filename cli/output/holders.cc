@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "cli/common/json.h"
 #include "cli/common/text.h"
-#include "cli/output/render.h"
 
 namespace gavel::cli {
 
@@ -24,16 +24,13 @@ std::string with_details(const nlohmann::json& holder) {
 }
 
 // `name` of the first of them, and how many more there are.
-template <class Name>
-std::string first_holders(const nlohmann::json& told, const Name& name) {
-    const auto found = told.find("holders");
-    if (found == told.end() || !found->is_array()) return {};
-    std::string names;
-    const std::size_t shown = std::min(found->size(), holders_named);
-    for (std::size_t i = 0; i < shown; ++i) names += (i == 0 ? "" : ", ") + name((*found)[i]);
-    const std::size_t count = told.value("holder_count", found->size());
-    if (shown > 0 && count > shown) names += ", " + std::to_string(count - shown) + " more";
-    return names;
+std::string first_holders(const nlohmann::json& told, const ElementText& name) {
+    auto names = texts_in(told, "holders", name);
+    if (names.empty()) return {};
+    const std::size_t count = told.value("holder_count", names.size());
+    names.resize(std::min(names.size(), holders_named));
+    if (count > names.size()) names.push_back(std::to_string(count - names.size()) + " more");
+    return join_list(names);
 }
 
 }  // namespace
@@ -43,10 +40,19 @@ std::string session_label(const nlohmann::json& claim) {
     return text_of(claim, "session") + (name.empty() ? "" : " (" + name + ")");
 }
 
+std::string ending_account(const nlohmann::json& ending, const std::string& action,
+                           const std::string& reason) {
+    std::string who = text_of(ending, "author");
+    if (who.empty()) who = "another client";
+    const std::string identity = text_of(ending, "identity");
+    if (!identity.empty()) who += " (identity " + identity + ")";
+    return who + ' ' + action + (reason.empty() ? "" : ": " + reason);
+}
+
 std::string holder_labels(const nlohmann::json& lock) { return first_holders(lock, session_label); }
 
 std::string holders_account(const nlohmann::json& told) {
-    return told.is_object() ? first_holders(told, with_details) : std::string();
+    return first_holders(told, with_details);
 }
 
 }  // namespace gavel::cli

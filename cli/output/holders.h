@@ -16,4 +16,9 @@ std::string holder_labels(const nlohmann::json& lock);
 // nobody.
 std::string holders_account(const nlohmann::json& told);
 
+// Returns a text such as "ann (identity ops) broke the lock: it hangs". `ending` may have an author
+// and an identity.
+std::string ending_account(const nlohmann::json& ending, const std::string& action,
+                           const std::string& reason);
+
 }  // namespace gavel::cli

@@ -7,7 +7,7 @@
 
 #include "cli/common/json.h"
 #include "cli/common/text.h"
-#include "cli/output/terminal_filter.h"
+#include "cli/output/streams.h"
 
 namespace gavel::cli {
 
@@ -20,6 +20,12 @@ void Table::add(std::vector<Cell> cells) {
     for (auto& cell : cells) cell.text = printable(cell.text);
     cells.resize(rows_.front().size());
     rows_.push_back(std::move(cells));
+}
+
+void Table::remove_column_if_empty(std::size_t column) {
+    const auto has_text = [column](const auto& row) { return !row[column].text.empty(); };
+    if (std::any_of(rows_.begin() + 1, rows_.end(), has_text)) return;
+    for (auto& row : rows_) row.erase(row.begin() + static_cast<std::ptrdiff_t>(column));
 }
 
 void Table::print(std::ostream& out, bool color, std::size_t width_max) const {
@@ -62,6 +68,19 @@ Column column(std::string heading, std::string member,
         std::move(tone)};
 }
 
+Column column_or(std::string heading, std::string member, std::string otherwise) {
+    auto cell = [member = std::move(member),
+                 otherwise = std::move(otherwise)](const nlohmann::json& item) {
+        const std::string text = text_of(item, member);
+        return text.empty() ? otherwise : text;
+    };
+    return {std::move(heading), std::move(cell)};
+}
+
+Column optional_column(std::string heading, std::string member) {
+    return {std::move(heading), column({}, std::move(member)).cell, {}, true};
+}
+
 ListPrinter::ListPrinter(const Context& context, std::vector<Column> columns, std::string name)
     : context_(context), columns_(std::move(columns)), name_(std::move(name)) {
     std::vector<std::string> headings;
@@ -91,7 +110,10 @@ void ListPrinter::add(const nlohmann::json& items) {
     }
 }
 
-void ListPrinter::finish() const {
+void ListPrinter::finish() {
+    for (std::size_t i = columns_.size(); i-- > 0;) {
+        if (columns_[i].is_optional) table_.remove_column_if_empty(i);
+    }
     for (const std::string& line : lines_) context_.out << line << '\n';
     if (context_.format == Format::table) table_.print(context_);
     if (context_.format != Format::json) return;

@@ -27,6 +27,7 @@ class Table {
 public:
     explicit Table(const std::vector<std::string>& headings);
     void add(std::vector<Cell> cells);
+    void remove_column_if_empty(std::size_t column);
     // Columns beyond the width go into further tables, each with the first column again. 0: any
     // width will do.
     void print(std::ostream& out, bool color, std::size_t width_max = 0) const;
@@ -40,11 +41,17 @@ struct Column {
     std::string heading;
     std::function<Cell(const nlohmann::json&)> cell;
     std::function<Tone(const std::string&)> tone{};  // If set, it overrides the cell's tone.
+    bool is_optional = false;  // A list omits the column if all its cells are empty.
 };
 
 // A column that shows one member as it is.
 Column column(std::string heading, std::string member,
               std::function<Tone(const std::string&)> tone = {});
+
+// Here `otherwise` takes the place of an empty member.
+Column column_or(std::string heading, std::string member, std::string otherwise);
+// A list omits this column if no item has the member.
+Column optional_column(std::string heading, std::string member);
 
 // A list in the format asked for: a table with `columns`; one array; one item a line; or the member
 // `name` of each item, one a line.
@@ -57,7 +64,7 @@ class ListPrinter {
 public:
     ListPrinter(const Context& context, std::vector<Column> columns, std::string name);
     void add(const nlohmann::json& items);
-    void finish() const;
+    void finish();
 
 private:
     const Context& context_;

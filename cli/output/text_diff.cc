@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <mdspan>
 #include <vector>
 
 namespace gavel::cli {
@@ -10,7 +11,8 @@ namespace {
 
 using Lines = std::vector<std::string_view>;
 
-constexpr std::size_t table_cells_max = 4'000'000;
+// The time and memory of a comparison grow with the product of the two numbers of lines.
+constexpr std::size_t line_pairs_max = 4'000'000;
 constexpr std::size_t context_lines = 3;
 
 struct LineEdit {
@@ -35,31 +37,27 @@ void add_edits(std::vector<LineEdit>& edits, char mark, Lines::const_iterator fi
     for (; first != last; ++first) edits.push_back({mark, *first});
 }
 
-// By the longest common subsequence, of which the table holds the lengths from each place on.
+// Debian's diff library, dtl 1.20, does not compile with GCC 16 or clang 22.
 void compare(std::vector<LineEdit>& edits, const Lines& from, const Lines& to) {
-    const std::size_t width = to.size() + 1;
-    if ((from.size() + 1) * width > table_cells_max) {
+    if ((from.size() + 1) * (to.size() + 1) > line_pairs_max) {
         add_edits(edits, '-', from.begin(), from.end());
         add_edits(edits, '+', to.begin(), to.end());
         return;
     }
-    std::vector<std::uint32_t> common((from.size() + 1) * width);
+    // common[i, j] is the length of the longest common subsequence of from[i..] and to[j..].
+    std::vector<std::uint32_t> lengths((from.size() + 1) * (to.size() + 1));
+    const std::mdspan common(lengths.data(), from.size() + 1, to.size() + 1);
     for (std::size_t i = from.size(); i-- > 0;) {
         for (std::size_t j = to.size(); j-- > 0;) {
-            common[i * width + j] =
-                from[i] == to[j] ? common[(i + 1) * width + j + 1] + 1
-                                 : std::max(common[(i + 1) * width + j], common[i * width + j + 1]);
+            common[i, j] = from[i] == to[j] ? common[i + 1, j + 1] + 1
+                                            : std::max(common[i + 1, j], common[i, j + 1]);
         }
     }
-    std::size_t i = 0;
-    std::size_t j = 0;
-    while (i < from.size() || j < to.size()) {
+    for (std::size_t i = 0, j = 0; i < from.size() || j < to.size();) {
         if (i < from.size() && j < to.size() && from[i] == to[j]) {
-            edits.push_back({' ', from[i]});
-            ++i;
+            edits.push_back({' ', from[i++]});
             ++j;
-        } else if (j == to.size() ||
-                   (i < from.size() && common[(i + 1) * width + j] >= common[i * width + j + 1])) {
+        } else if (j == to.size() || (i < from.size() && common[i + 1, j] >= common[i, j + 1])) {
             edits.push_back({'-', from[i++]});
         } else {
             edits.push_back({'+', to[j++]});

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -9,13 +10,14 @@
 #include <unistd.h>
 
 #include <array>
+#include <cstring>
 #include <string_view>
 #include <utility>
 
 #include "base/descriptor.h"
 #include "base/invariant.h"
 #include "cli/exit_code.h"
-#include "cli/process/interrupt_detector.h"
+#include "cli/process/job_monitors.h"
 #include "cli/process/signals.h"
 
 namespace gavel::cli {
@@ -34,7 +36,7 @@ int our_terminal() {
 
 bool we_own_the_terminal() { return ::tcgetpgrp(our_terminal()) == ::getpgrp(); }
 
-std::vector<std::string> environment_with(const std::map<std::string, std::string>& added) {
+std::vector<std::string> environment_with(const Variables& added) {
     std::vector<std::string> environment;
     for (char** entry = environ; *entry != nullptr; ++entry) {
         const std::string_view text(*entry);
@@ -42,7 +44,9 @@ std::vector<std::string> environment_with(const std::map<std::string, std::strin
             environment.emplace_back(text);
         }
     }
-    for (const auto& [name, value] : added) environment.push_back(name + "=" + value);
+    for (const auto& [name, value] : added) {
+        if (value) environment.push_back(name + "=" + *value);
+    }
     return environment;
 }
 
@@ -56,15 +60,10 @@ std::vector<char*> pointers(std::vector<std::string>& strings) {
 // A file in memory that holds `text`, to be read from its beginning; -1 with errno if there is
 // none. Unlike a pipe it needs nobody who writes while the child runs, whatever its size, and a
 // child that does not read it breaks nothing.
-int file_with(const std::string& text) {
-    const int file = ::memfd_create("gavel-input", MFD_CLOEXEC);
-    if (file >= 0 && !write_all(file, text)) {
-        const int error = errno;
-        ::close(file);
-        errno = error;
-        return -1;
-    }
-    if (file >= 0) ::lseek(file, 0, SEEK_SET);
+Descriptor file_with(const std::string& text) {
+    Descriptor file(::memfd_create("gavel-input", MFD_CLOEXEC));
+    if (file.get() < 0 || !write_all(file.get(), text)) return Descriptor();
+    ::lseek(file.get(), 0, SEEK_SET);
     return file;
 }
 
@@ -98,13 +97,15 @@ int file_with(const std::string& text) {
     ::_exit(exit_command_not_found);
 }
 
-}  // namespace
-
-int SpawnFailure::exit_code() const {
-    return error == ENOENT || error == ENOTDIR ? exit_command_not_found : exit_cannot_execute;
+CommandFailure cannot_run(const ChildOptions& options, int error) {
+    return exit_with(
+        error == ENOENT || error == ENOTDIR ? exit_command_not_found : exit_cannot_execute,
+        "cannot run " + options.command.front() + ": " + std::strerror(error));
 }
 
-Result<Child, SpawnFailure> Child::start(const ChildOptions& options) {
+}  // namespace
+
+Result<Child, CommandFailure> Child::start(const ChildOptions& options) {
     std::vector<std::string> command = options.command;
     std::vector<std::string> environment = environment_with(options.environment);
     const auto command_pointers = pointers(command);
@@ -113,45 +114,40 @@ Result<Child, SpawnFailure> Child::start(const ChildOptions& options) {
     const bool wants_terminal = options.take_terminal && ::isatty(STDIN_FILENO) == 1;
     const bool give_terminal = wants_terminal && owned;
 
-    int input = -1;
-    if (options.input && (input = file_with(*options.input)) < 0) return SpawnFailure{errno};
+    const Descriptor input = options.input ? file_with(*options.input) : Descriptor();
+    if (options.input && input.get() < 0) return cannot_run(options, errno);
     std::array<int, 2> report{};
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, report.data()) != 0) {
-        const int error = errno;
-        if (input >= 0) ::close(input);
-        return SpawnFailure{error};
-    }
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, report.data()) != 0)
+        return cannot_run(options, errno);
+    const Descriptor reports(report[0]);
     // Where SIGCHLD is ignored, as whoever started us may have it, no child can be waited for.
     ::signal(SIGCHLD, SIG_DFL);
     const pid_t parent = ::getpid();
-    const pid_t pid = ::fork();
+    Warden* warden = options.warden;
+    const pid_t pid = warden != nullptr ? warden->fork_command() : ::fork();
     if (pid == 0) {
         ::close(report[0]);
-        become(options, give_terminal, command_pointers.data(), environment_pointers.data(), parent,
-               input, report[1]);
+        become(options, give_terminal, command_pointers.data(), environment_pointers.data(),
+               warden != nullptr ? warden->pid() : parent, input.get(), report[1]);
     }
     const int fork_error = errno;
     ::close(report[1]);
-    if (input >= 0) ::close(input);
-    if (pid < 0) {
-        ::close(report[0]);
-        return SpawnFailure{fork_error};
-    }
+    if (pid < 0) return cannot_run(options, fork_error);
     // Both sides do this, so that it is done whichever comes first.
     ::setpgid(pid, pid);
     if (give_terminal) ::tcsetpgrp(our_terminal(), pid);
 
     Child child(pid, wants_terminal, give_terminal);
+    child.warden_ = warden;
     if (our_terminal() >= 0 && options.output_file.empty())
         child.witness_ = start_interrupt_detector(pid);
     ::shutdown(report[0], SHUT_WR);
     int error = 0;
     const auto received = ::read(report[0], &error, sizeof error);
-    ::close(report[0]);
     if (received == sizeof error) {
         child.wait();
         child.take_terminal_back();
-        return SpawnFailure{error};
+        return cannot_run(options, error);
     }
     return child;
 }
@@ -169,13 +165,25 @@ std::optional<int> Child::note(int status) {
     return exit_code_;
 }
 
-std::optional<int> Child::poll() {
+std::optional<int> Child::take_status() {
+    if (warden_ != nullptr) return warden_->take_status();
     int status = 0;
-    while (!exit_code_ && ::waitpid(pid_, &status, WNOHANG | WUNTRACED) == pid_) note(status);
+    if (::waitpid(pid_, &status, WNOHANG | WUNTRACED) != pid_) return std::nullopt;
+    return status;
+}
+
+std::optional<int> Child::poll() {
+    // The warden is asked even after the exit, because that notices if it was killed.
+    while (!exit_code_ || warden_ != nullptr) {
+        const auto status = take_status();
+        if (!status) break;
+        note(*status);
+    }
     return exit_code_;
 }
 
 int Child::wait() {
+    while (warden_ != nullptr && !poll()) ::poll(nullptr, 0, 1);
     int status = 0;
     while (!exit_code_) {
         if (::waitpid(pid_, &status, 0) == pid_) {
@@ -192,18 +200,12 @@ void Child::signal(int signal) const {
     if (signal == SIGTERM || signal == SIGHUP) ::kill(-pid_, SIGCONT);
 }
 
-bool Child::has_left_others() {
-    // They are ours to bury when we are the first process of a container.
-    while (::waitpid(-pid_, nullptr, WNOHANG) > 0) {
-    }
-    return others_.may_be_alive();
-}
-
 bool Child::take_stopped() { return std::exchange(stopped_, false); }
 
 bool Child::wants_terminal() const { return wants_terminal_ && ::isatty(STDIN_FILENO) == 1; }
 
 void Child::resume() {
+    if (warden_ != nullptr) poll();  // A stop that is reported but not taken is outdated now.
     if (wants_terminal_ && we_own_the_terminal()) {
         ::tcsetpgrp(our_terminal(), pid_);
         has_terminal_ = true;

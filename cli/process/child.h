@@ -9,32 +9,32 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/process/process_group.h"
+#include "cli/command_failure.h"
+#include "cli/process/warden.h"
 
 namespace gavel::cli {
 
+// Changes to an environment. A variable without a value is removed.
+using Variables = std::map<std::string, std::optional<std::string>>;
+
 struct ChildOptions {
     std::vector<std::string> command{};
-    std::map<std::string, std::string> environment{};  // Added to ours.
-    sigset_t signal_mask{};                            // What the child starts with.
+    Variables environment{};
+    sigset_t signal_mask{};           // What the child starts with.
     int signal_when_parent_dies = 0;  // 0: none. For the child itself, not its group.
     bool take_terminal =
         false;  // Make it the foreground group if we are that and stdin is a terminal.
     std::optional<std::string> input{};  // What its standard input has; none: ours.
     std::string output_file{};  // Standard output and error go there; empty: where ours go.
-};
-
-// Why a child could not be started: the errno of exec.
-struct SpawnFailure {
-    int error = 0;
-    int exit_code() const;  // 127 when there is no such command, else 126.
+    Warden* warden = nullptr;   // If set, it becomes the parent, and must outlive the child.
 };
 
 // A command that runs without a shell as the leader of a process group of its own. Owned by one
 // thread, which blocks SIGCHLD and SIGTTOU.
 class Child {
 public:
-    static Result<Child, SpawnFailure> start(const ChildOptions& options);
+    // The exit code of a failure is 127 when there is no such command, else 126.
+    static Result<Child, CommandFailure> start(const ChildOptions& options);
 
     pid_t pid() const { return pid_; }
 
@@ -45,8 +45,6 @@ public:
 
     // To the whole group. A stopped group is woken when the signal is one that ends it.
     void signal(int signal) const;
-    // Once it has ended: whether others of its group have not.
-    bool has_left_others();
 
     // Whether it was stopped (by ^Z) since the last poll.
     bool take_stopped();
@@ -73,6 +71,7 @@ private:
     Child(pid_t pid, bool wants_terminal, bool has_terminal)
         : pid_(pid), wants_terminal_(wants_terminal), has_terminal_(has_terminal) {}
     std::optional<int> note(int status);
+    std::optional<int> take_status();
 
     pid_t pid_;
     bool wants_terminal_;
@@ -80,7 +79,7 @@ private:
     bool stopped_ = false;
     int stop_signal_ = 0;
     pid_t witness_ = -1;
-    ProcessGroupMonitor others_{pid_};
+    Warden* warden_ = nullptr;
     std::optional<int> exit_code_{};
 };
 

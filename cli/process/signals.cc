@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
+#include <utility>
 
 #include "base/invariant.h"
 #include "cli/exit_code.h"
-#include "cli/process/interrupt_detector.h"
+#include "cli/process/job_monitors.h"
 
 namespace gavel::cli {
 
@@ -61,6 +63,16 @@ std::optional<int> SignalQueue::take() {
     if (std::ranges::count(ending_signals, signal) > 0 && !stays_ignored(signal))
         took_an_ending_signal = true;
     return signal;
+}
+
+std::thread start_thread_without_signals(std::function<void()> work) {
+    sigset_t all;
+    sigset_t before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    const auto restore = [](sigset_t* mask) { pthread_sigmask(SIG_SETMASK, mask, nullptr); };
+    const std::unique_ptr<sigset_t, decltype(restore)> blocked(&before, restore);
+    return std::thread(std::move(work));
 }
 
 bool are_signals_held_back() { return queues > 0; }

@@ -2,8 +2,10 @@
 
 #include <signal.h>
 
+#include <functional>
 #include <initializer_list>
 #include <optional>
+#include <thread>
 
 namespace gavel::cli {
 
@@ -33,6 +35,9 @@ private:
     sigset_t before_{};
     int fd_ = -1;
 };
+
+// Starts a thread that blocks all signals, so that they reach the thread that polls for them.
+std::thread start_thread_without_signals(std::function<void()> work);
 
 // Whether this thread has a SignalQueue.
 bool are_signals_held_back();

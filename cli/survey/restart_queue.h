@@ -5,11 +5,12 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
 #include "cli/client/client.h"
-#include "doctor/member_status.h"
+#include "doctor/health_check.h"
 
 // This is the cluster's record of rolling restarts (docs/upgrade.md, "Rolling restart"). It
 // consists of ordinary locks and keys, so members need no special rules:
@@ -19,6 +20,8 @@
 namespace gavel::cli {
 
 inline constexpr const char* restart_lock = "gavel/restart";
+// The name of a run's session is this, followed by the member's name.
+inline constexpr std::string_view restart_session = "restart of ";
 inline constexpr std::chrono::minutes ready_within_default{5};
 // A member must stay healthy this long, so that a version that crashes right after its start does
 // not reach the next host.
@@ -65,14 +68,9 @@ struct RestartQueue {
 Result<RestartQueue, Failure> read_restart_queue(Client& client, Call how, bool stale,
                                                  const std::vector<doctor::KnownMember>& members);
 
-std::string session_name_of_restart(const std::string& member);
-Call join_queue_call(const std::string& session);
-Call begin_restart_call(const std::string& member, const std::string& session,
-                        const RestartQueue::Restart& restart);
-// Only a harmless restart releases that lock explicitly.
-Call end_restart_call(const std::string& member, const std::string& session);
-Result<bool, Failure> was_restart_harmless(Client& client, const RestartQueue::Entry& restarted);
-Call put_note_call(const std::string& member, const RestartQueue::Note& note);
-Call delete_note_call(const std::string& member);
+// Returns the name of the member's own lock, which is also the key of its note.
+inline std::string restart_name_of(const std::string& member) {
+    return std::string(restart_lock) + '/' + member;
+}
 
 }  // namespace gavel::cli

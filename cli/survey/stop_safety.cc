@@ -17,10 +17,7 @@ std::string voter_problem(const KnownMember& voter, const MemberStatus& view, st
     // A draining member still responds to everything, but is certain to stop.
     if (!voter.is_ready) return "is not ready";
     if (!voter.lag || *voter.lag > KnownMember::lag_limit) return "has not caught up";
-    // A member at level 1 reports its hash only at every 1,024th slot, which may be hours away.
-    if (voter.newest_level > 1 && voter.compared.value_or(since) < since) {
-        return "has not had its state verified yet";
-    }
+    if (voter.compared.value_or(since) < since) return "has not had its state verified yet";
     return {};
 }
 

@@ -6,13 +6,11 @@
 #include <tuple>
 
 #include "alarms/catalogue.h"
-#include "alarms/legacy/released_texts.h"
 #include "cli/client/api_call.h"
 #include "cli/client/credentials.h"
 #include "cli/common/duration.h"
 #include "cli/common/json.h"
 #include "cli/common/rfc3339.h"
-#include "cli/common/text.h"
 
 namespace gavel::cli {
 
@@ -25,27 +23,13 @@ using std::chrono::system_clock;
 // No cluster has more members, nor anybody reason to give more endpoints.
 constexpr std::size_t asked_max = 32;
 
-// An empty one where the member is missing, or of another type than `empty`.
-json part(const json& object, const char* member, const json& empty) {
-    const auto found = object.find(member);
-    return found != object.end() && found->type() == empty.type() ? *found : empty;
-}
-
-std::vector<std::string> texts(const json& object, const char* member) {
-    std::vector<std::string> all;
-    for (const auto& each : part(object, member, json::array())) {
-        if (each.is_string()) all.push_back(each.get<std::string>());
-    }
-    return all;
-}
-
 PortStatus port_from(const json& document, const char* name) {
-    const json told = part(part(document, "tls", json::object()), name, json::object());
+    const json told = object_in(object_in(document, "tls"), name);
     if (told.empty()) return {};
-    PortStatus port{.mode = string_in(told, "mode"), .plain = texts(told, "plain")};
-    for (const auto& each : part(told, "authorities", json::array())) {
+    PortStatus port{.mode = string_in(told, "mode"), .plain = texts_in(told, "plain")};
+    for (const auto& each : array_in(told, "authorities")) {
         port.authorities.push_back({string_in(each, "subject"), string_in(each, "sha256"),
-                                    string_in(each, "begins"), texts(each, "used_by")});
+                                    string_in(each, "begins"), texts_in(each, "used_by")});
     }
     port.needs_certificate = flag_in(told, "needs_certificate");
     if (const auto watched = parse_duration(string_in(document["tls"], "watched")))
@@ -59,7 +43,7 @@ Alarm alarm_from(const json& object) {
     alarm.severity = severity_named(string_in(object, "severity")).value_or(alarm.severity);
     if (definition_of(alarm.code).scope == AlarmScope::peer)
         alarm.member = static_cast<std::uint16_t>(number_in(object, "member_id"));
-    const json values = part(object, "values", json::object());
+    const json values = object_in(object, "values");
     for (const auto& [name, value] : values.items()) {
         if (value.is_number_unsigned()) alarm.values.emplace(name, value.get<std::uint64_t>());
         if (value.is_string()) alarm.values.emplace(name, value.get<std::string>());
@@ -67,18 +51,6 @@ Alarm alarm_from(const json& object) {
     if (!code)
         alarm.values = {{"text", string_in(object, "message")}};  // A later version has added it.
     return alarm;
-}
-
-std::vector<Alarm> alarms_from(const json& document) {
-    std::vector<Alarm> alarms;
-    if (document.contains("active_alarms")) {
-        for (const auto& each : part(document, "active_alarms", json::array()))
-            alarms.push_back(alarm_from(each));
-    } else {
-        for (const auto& each : texts(document, "alarms"))
-            alarms.push_back(legacy::parse_released_text(each));
-    }
-    return alarms;
 }
 
 MemberStatus status_from(const json& document) {
@@ -113,13 +85,13 @@ MemberStatus status_from(const json& document) {
     status.marked_level = std::max(status.marked_level, number_in(document, "marked_level"));
     status.compared = number_in(document, "compared");
     status.boot = number_in(document, "boot");
-    status.alarms = alarms_from(document);
-    if (const auto access = document.find("access");
-        access != document.end() && access->is_object()) {
+    for (const auto& each : array_in(document, "active_alarms"))
+        status.alarms.push_back(alarm_from(each));
+    if (const auto access = object_in(document, "access"); !access.empty()) {
         status.access = {.is_on = true,
-                         .is_narrowed = flag_in(*access, "narrowed"),
-                         .refusals = number_in(*access, "refusals"),
-                         .anonymous_addresses = texts(*access, "anonymous_addresses")};
+                         .is_narrowed = flag_in(access, "narrowed"),
+                         .refusals = number_in(access, "refusals"),
+                         .anonymous_addresses = texts_in(access, "anonymous_addresses")};
     }
     status.clients = port_from(document, "clients");
     status.peers = port_from(document, "peers");
@@ -132,17 +104,14 @@ KnownMember member_from(const json& object) {
                        .voter = string_in(object, "role") == "voter",
                        .wants_vote = flag_in(object, "wants_vote"),
                        .client_address = string_in(object, "client_address")};
-    const auto lag = object.find("lag");
-    if (lag != object.end() && lag->is_number_unsigned()) member.lag = number_in(object, "lag");
+    if (object.value("lag", json()).is_number_unsigned()) member.lag = number_in(object, "lag");
     const auto contact = parse_duration(string_in(object, "last_contact"));
     if (contact) member.last_contact = *contact;
     member.newest_level = number_in(object, "newest_level");
     if (object.contains("compared")) member.compared = number_in(object, "compared");
     member.is_connected = flag_in(object, "connected", true);
-    if (const auto ids = object.find("unheard_by"); ids != object.end()) {
-        for (const json& id : *ids) {
-            if (id.is_number_unsigned()) member.unheard_by.push_back(id.get<std::uint64_t>());
-        }
+    for (const json& id : array_in(object, "unheard_by")) {
+        if (id.is_number_unsigned()) member.unheard_by.push_back(id.get<std::uint64_t>());
     }
     return member;
 }
@@ -164,21 +133,13 @@ bool is_misaddressed(const Failure& failure) {
 }
 
 bool is_list_of_another(const json& list, std::uint64_t member) {
-    if (const std::uint64_t owner = number_in(list, "member_id")) return owner != member;
-    // An older program does not name itself. It shows its own last contact as 0, as it does that of
-    // one whom it has just heard.
-    bool has_other_owner = false;
-    for (const auto& each : list.value("members", json::array())) {
-        if (!each.is_object() || member_from(each).last_contact != milliseconds{0}) continue;
-        if (number_in(each, "member_id") == member) return false;
-        has_other_owner = true;
-    }
-    return has_other_owner;
+    const std::uint64_t owner = number_in(list, "member_id");
+    return owner != 0 && owner != member;
 }
 
 Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, int interrupt_fd) {
     Asked asked{.url = endpoint.url(), .given = given};
-    Client client({endpoint}, interrupt_fd);
+    Client client = Client::of_member(endpoint, interrupt_fd);
     const auto get = [&](const char* target) {
         return call_json(client,
                          {.target = target, .attempt_limit = patience, .patience = patience});
@@ -220,14 +181,14 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
             members ? "the server returned an invalid member list" : describe(members.error());
         return asked;
     }
-    for (const auto& member : members->value("members", json::array())) {
+    for (const auto& member : array_in(*members, "members")) {
         if (!member.is_object()) continue;
         KnownMember& known = asked.members.emplace_back(member_from(member));
-        // These programs tell and show it within a second. Until then the other may be draining.
-        const bool is_due = std::min(asked.status.newest_level, known.newest_level) >= 5;
+        // A connected member reports it within a second. Until then it may be draining.
+        const bool is_due = known.newest_level != 0;
         known.is_ready = flag_in(member, "ready", !is_due || known.id == asked.status.id);
     }
-    asked.has_pending = !members->value("pending", json::array()).empty();
+    asked.has_pending = !array_in(*members, "pending").empty();
     return asked;
 }
 
@@ -251,7 +212,7 @@ const Asked* lasting_refusal(Endpoint endpoint, const Survey& last, milliseconds
         if (!asked.refuses_caller || !place || !place->is_at(endpoint)) continue;
         if (std::chrono::steady_clock::now() - asked.at > std::chrono::minutes(1)) break;
         endpoint.is_secure = place->is_secure;
-        Client client({endpoint}, interrupt_fd);
+        Client client = Client::of_member(endpoint, interrupt_fd);
         const auto alive = client.call(
             {.target = "/livez", .attempt_limit = patience, .patience = milliseconds{0}});
         return alive ? &asked : nullptr;
@@ -259,10 +220,9 @@ const Asked* lasting_refusal(Endpoint endpoint, const Survey& last, milliseconds
     return nullptr;
 }
 
-// The program of level 1 does not know the route, and tells nothing.
 void ask_who_is_apart(const Endpoint& endpoint, milliseconds patience, int interrupt_fd,
                       Survey& survey) {
-    Client client({endpoint}, interrupt_fd);
+    Client client = Client::of_member(endpoint, interrupt_fd);
     const auto health = call_json(
         client, {.target = "/v1/health", .attempt_limit = patience, .patience = milliseconds{0}});
     if (!health || !health->is_object()) return;
@@ -274,13 +234,13 @@ void ask_who_is_apart(const Endpoint& endpoint, milliseconds patience, int inter
         const auto member = std::ranges::find(members, id, &KnownMember::id);
         return member != members.end() && member->is_heard();
     };
-    for (const auto& member : health->value("members", json::array())) {
+    for (const auto& member : array_in(*health, "members")) {
         if (!member.is_object() || teller == survey.best()->status.id) continue;
         const std::uint64_t id = number_in(member, "member_id");
         if (!flag_in(member, "heard", true) && is_heard(id) && is_heard(teller))
             survey.apart.emplace(std::minmax(teller, id));
     }
-    for (const auto& finding : health->value("findings", json::array())) {
+    for (const auto& finding : array_in(*health, "findings")) {
         if (!finding.is_object() || string_in(finding, "code") != "members-apart") continue;
         for (const KnownMember& one : members) {
             for (const KnownMember& other : members) {

@@ -10,9 +10,10 @@
 
 #include "cli/client/endpoint.h"
 #include "cli/client/failure.h"
+#include "cli/command_failure.h"
 #include "cli/exit_code.h"
 #include "cli/survey/restart_queue.h"
-#include "doctor/member_status.h"
+#include "doctor/health_check.h"
 
 namespace gavel::cli {
 
@@ -43,7 +44,9 @@ struct Asked {
     bool has_no_listener = false;  // A member that is only silent may still run.
 
     bool answered() const { return error.empty(); }
-    int distinct_code() const { return refuses_caller ? exit_denied : exit_unavailable; }
+    CommandFailure failure() const {
+        return CommandFailure(error, refuses_caller ? exit_denied : exit_unavailable);
+    }
 };
 
 struct Survey {

@@ -13,13 +13,11 @@ import (
 // leastPatience leaves time for a response even if the timeout is 0.
 const leastPatience = 2 * time.Second
 
-const leaveAfter = "60s"
+// sharedLeaveAfter exceeds longestWait, so that a waiter in a shared session outlives a frozen member.
+const sharedLeaveAfter = time.Minute
 
 // rejectionTime is how long a queued request must stay open to count as not rejected.
 const rejectionTime = time.Second
-
-// oldClusterTime is how long the client remembers that the cluster is below format level 8.
-const oldClusterTime = time.Minute
 
 // longestOrphanedHold limits the damage of an acquire that opens its own session and is executed after the call
 // has failed. Such a lock stays blocked for the TTL plus the lock delay, so above this sum the client opens the
@@ -34,13 +32,11 @@ type acquisition struct {
 	lockConfig
 	client  *Client
 	names   []string
+	nested  string // The caller already holds this lock, so the acquire must not wait.
 	end     time.Time
 	refusal error    // This is the error of the latest request.
 	held    error    // This is the latest lock-held error.
 	try     *request // This is the latest request that does not wait.
-	// setsLeaveAfter is true in a shared session. A request may be executed after it was withdrawn, and that
-	// session stays open, so the cluster must remove the abandoned waiter.
-	setsLeaveAfter bool
 }
 
 type grant struct {
@@ -53,7 +49,10 @@ func (c *Client) acquire(ctx context.Context, names []string, w lockConfig) (loc
 		return nil, badArgument("no lock names were given")
 	}
 	a := &acquisition{lockConfig: w, client: c, names: append([]string(nil), names...), end: time.Now().Add(w.timeout)}
-	if a.setsLeaveAfter = w.session != nil; a.setsLeaveAfter {
+	if a.nested = c.findNested(ctx, names); a.nested != "" && !w.shared && w.limit == nil {
+		return nil, a.deadlock()
+	}
+	if w.session != nil {
 		lock, err = a.inSharedSession(ctx, w.session)
 	} else {
 		lock, err = a.inOwnSession(ctx)
@@ -74,9 +73,7 @@ func (a *acquisition) inOwnSession(ctx context.Context) (*Lock, error) {
 			return lock, err
 		}
 	}
-	// The first attempt has a time limit, so that a wrong address does not look like a queue. Later attempts
-	// wait for an unavailable cluster.
-	patience := usualPatience
+	patience := a.firstPatience()
 	if a.isHeld() {
 		patience = forever
 	}
@@ -103,9 +100,17 @@ func (a *acquisition) inOwnSession(ctx context.Context) (*Lock, error) {
 	}
 }
 
+// firstPatience limits the first request of an acquire without a timeout, so that a wrong address does not look like
+// a queue. Later requests wait for an unavailable cluster.
+func (a *acquisition) firstPatience() time.Duration {
+	if a.timeout < forever {
+		return forever
+	}
+	return usualPatience
+}
+
 func (a *acquisition) mayUseOneRequest() bool {
-	until := a.client.oldClusterUntil.Load()
-	return a.ttl+a.lockDelay <= longestOrphanedHold && (until == nil || a.client.clock() >= *until)
+	return a.ttl+a.lockDelay <= longestOrphanedHold
 }
 
 // inOneRequest tries the lock with a request that opens its own session. If it returns neither a lock nor an
@@ -118,8 +123,10 @@ func (a *acquisition) inOneRequest(ctx context.Context) (*Lock, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, token, err := a.client.openByAcquire(ctx, r, a.sessionConfig, a.patience(usualPatience))
-	a.record(r, err)
+	s, token, err := a.client.openByAcquire(ctx, r, a.sessionConfig, a.patience(a.firstPatience()))
+	if nested := a.record(ctx, r, err); nested != nil {
+		return nil, nested
+	}
 	switch refusal := asError(err); {
 	case err == nil:
 		claim, _ := s.claim(a.names) // A new session has no other claims.
@@ -128,23 +135,12 @@ func (a *acquisition) inOneRequest(ctx context.Context) (*Lock, error) {
 			return lock, nil
 		}
 		return nil, a.abandon(s, err)
-	case isFromOldCluster(refusal):
-		until := a.client.clock() + oldClusterTime
-		a.client.oldClusterUntil.Store(&until)
 	case a.isHeld() && a.left() <= 0:
 		return nil, errDeadline
 	case !a.isHeld() && refusal.Code != "stale-token":
 		return nil, err
 	}
 	return nil, nil
-}
-
-// isFromOldCluster relies on version 0.2.0 naming the first field that it does not know. Here lock_delay
-// comes first, because the encoder sorts the fields.
-func isFromOldCluster(refusal *Error) bool {
-	isUnknownField := strings.HasPrefix(refusal.Detail, "session_name") ||
-		strings.HasPrefix(refusal.Detail, "lock_delay: there is no such field")
-	return refusal.Code == "needs-level" || refusal.Code == "malformed-body" && isUnknownField
 }
 
 // abandon closes a single-lock session that did not get its lock. It returns nil if there is time for another
@@ -184,7 +180,11 @@ func (a *acquisition) inSharedSession(ctx context.Context, s *Session) (*Lock, e
 // expired or can no longer be used.
 func (a *acquisition) acquireIn(ctx context.Context, s *Session, claim *claim) (*Lock, error) {
 	for queues, rest := a.isHeld() || a.mayHavePendingTry(), firstPause; !s.isOver(); {
-		token, err := a.sendAcquire(ctx, s, claim, queues)
+		sent := time.Now()
+		token, err := a.sendAcquire(ctx, s, claim, queues && a.nested == "")
+		if time.Since(sent) >= rejectionTime {
+			rest = firstPause // The next request must arrive before the waiter leaves the queue.
+		}
 		switch code := asError(err).Code; {
 		case err == nil && a.isBeingReleased(claim, token):
 			s.release(a.names, token)
@@ -197,8 +197,6 @@ func (a *acquisition) acquireIn(ctx context.Context, s *Session, claim *claim) (
 			}
 		case code == "session-not-found":
 			return nil, nil
-		case code == "needs-level" && a.setsLeaveAfter:
-			a.setsLeaveAfter = false
 		case errors.Is(err, ErrUnavailable) || code == "lock-held" || code == "stale-token":
 			if queues {
 				pause(ctx, shorter(shorter(rest, a.left()), a.client.members.longestWait()/4), nil)
@@ -236,15 +234,20 @@ func (a *acquisition) isHeld() bool { return asError(a.refusal).Code == "lock-he
 
 func (a *acquisition) isAtLimit() bool { return asError(a.refusal).Code == "limit-reached" }
 
-// record keeps the outcome of a request for the error at the deadline.
-func (a *acquisition) record(r *request, err error) {
+// record keeps the outcome of a request for the error at the deadline. It returns an error if a wait could
+// never end.
+func (a *acquisition) record(ctx context.Context, r *request, err error) error {
 	a.refusal = err
 	if errors.Is(err, context.DeadlineExceeded) && r.failure != nil {
 		a.refusal = r.failure
 	}
-	if asError(err).Code == "lock-held" {
-		a.held = err
+	if asError(err).Code != "lock-held" {
+		return nil
 	}
+	if a.held = err; a.nested != "" {
+		return a.deadlock()
+	}
+	return a.checkEnclosingCommands(ctx)
 }
 
 // mayHavePendingTry reports whether a stalled member may still execute an earlier try. That would remove the
@@ -294,7 +297,7 @@ func (a *acquisition) sendAcquire(ctx context.Context, s *Session, claim *claim,
 	if err != nil {
 		return 0, err
 	}
-	r.interrupt = claim.interrupt
+	r.interrupt, r.isQueued = claim.interrupt, queues
 	deadline, hasDeadline := ctx.Deadline()
 	keepsLimit := a.isAtLimit() && (a.left() < rejectionTime || hasDeadline && time.Until(deadline) < rejectionTime)
 	var got *response
@@ -309,7 +312,9 @@ func (a *acquisition) sendAcquire(ctx context.Context, s *Session, claim *claim,
 		got, err = members.call(ctx, r, patience, shorter(usualAttempt, members.shareOf(patience)))
 	}
 	if err == nil || asError(err).Status != 0 || !keepsLimit {
-		a.record(r, err)
+		if nested := a.record(ctx, r, err); nested != nil {
+			return 0, nested
+		}
 	}
 	var granted grant
 	if err == nil {
@@ -342,8 +347,8 @@ func (a *acquisition) request(s *Session, wait string) (*request, error) {
 	if a.metadata != nil {
 		body["metadata"] = a.metadata
 	}
-	if a.setsLeaveAfter && wait != "0s" {
-		times.Set("leave_after", leaveAfter)
+	if wait != "0s" && a.leaveAfter(s) > 0 {
+		times.Set("leave_after", milliseconds(a.leaveAfter(s)))
 	}
 	if len(a.names) == 1 {
 		return withJSON("PUT", "/v1/locks/"+quote(a.names[0])+"?"+times.Encode(), withMode(body))
@@ -360,6 +365,20 @@ func (a *acquisition) request(s *Session, wait string) (*request, error) {
 	}
 	body["locks"] = locks
 	return withJSON("POST", "/v1/locks", body)
+}
+
+// leaveAfter returns how long the waiter keeps its place without an open request, or 0 for no limit.
+func (a *acquisition) leaveAfter(s *Session) time.Duration {
+	switch fingerprint, _ := a.client.members.identity(); {
+	case !s.isSingleLock:
+		// A request may be executed after it was withdrawn, and the session stays open.
+		return sharedLeaveAfter
+	case fingerprint == "":
+		// A member before 0.4.0, which sends no fingerprint, would also drop a live waiter whose member has frozen.
+		return 0
+	}
+	// A killed waiter must not be granted the lock. A live one reconnects within this time.
+	return 3 * s.cleanupLimit()
 }
 
 // withdraw leaves the queue with an acquire that does not wait. A delayed DELETE could release the next hold.

@@ -52,8 +52,8 @@ type Cache struct {
 // OpenCache loads the keys with a prefix and keeps them current. The caller must close the result; cancelling ctx
 // only stops the opening.
 //
-// It returns ErrUnavailable if no snapshot arrives within the OpenTimeout. A denial or a bad credential file is
-// returned at once. If the caller may read only a part of the prefix, the code is "partial-rights".
+// It returns ErrUnavailable if no snapshot arrives within the OpenTimeout. An invalid prefix, a denial or a bad file
+// is returned at once. If the caller may read only a part of the prefix, the code is "partial-rights".
 func (c *Client) OpenCache(ctx context.Context, prefix string, options ...CacheOption) (*Cache, error) {
 	cache := &Cache{cacheConfig: cacheConfig{timeout: usualPatience}, client: c, prefix: prefix,
 		callbacks: callbackQueue{client: c}, firstLoad: make(chan struct{}, 1), transition: make(chan struct{}, 1)}
@@ -63,7 +63,10 @@ func (c *Client) OpenCache(ctx context.Context, prefix string, options ...CacheO
 	wait, hasSaved := cache.timeout, false
 	if cache.path != "" {
 		cache.file = &cacheFile{path: cache.path, prefix: prefix, log: c.log, changed: make(chan struct{}, 1)}
-		if cache.contents, hasSaved = cache.file.load(); hasSaved {
+		var err error
+		if cache.contents, hasSaved, err = cache.file.load(); err != nil {
+			return nil, err
+		} else if hasSaved {
 			wait = shorter(wait, fileWait)
 		}
 	}
@@ -76,6 +79,9 @@ func (c *Client) OpenCache(ctx context.Context, prefix string, options ...CacheO
 	}
 	go cache.monitor(running)
 	if cache.file != nil {
+		if !hasSaved {
+			cache.file.save(running, cache.Snapshot) // The next cache with this path must find it taken.
+		}
 		go cache.file.saveChanges(running, cache.Snapshot)
 	}
 	return cache, nil
@@ -87,6 +93,8 @@ func (c *Cache) finishOpening(cancelled error, hasSaved bool) error {
 	switch {
 	case errors.Is(cancelled, context.Canceled):
 		return cancelled
+	case asError(c.failure).Status == 400: // A cache with an invalid prefix would stay stale forever.
+		return c.failure
 	case c.confirmed != nil || hasSaved:
 		c.open()
 		return nil
@@ -184,7 +192,6 @@ func (c *Cache) Close() {
 func (c *Cache) follow(ctx context.Context) {
 	f := c.client.newFeed("prefix", c.prefix, func(err error, _ time.Duration) { c.recordFailure(err) })
 	f.isForCache = true
-	defer f.close()
 	for position, rest := "", firstPause; ctx.Err() == nil; {
 		var next batch
 		var err error
@@ -274,12 +281,12 @@ func (c *Cache) publish(revision int64, change func() []Change) {
 		c.mutex.Unlock()
 		return
 	}
+	if c.file != nil {
+		signal(c.file.changed) // The writer needs the mutex, so it sees the change.
+	}
 	changes := change()
 	c.wakeWaiters()
 	c.mutex.Unlock()
-	if c.file != nil {
-		signal(c.file.changed)
-	}
 	if c.onChange != nil && len(changes) > 0 {
 		c.client.runCallback(func() { c.onChange(c, changes, revision) })
 	}

@@ -9,6 +9,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -27,7 +28,10 @@ type cacheDocument struct {
 	Entries  []Entry `json:"entries"`
 }
 
-// A cacheFile stores the contents of one cache. Its failures are only warnings.
+// Every library begins the file like this, so a corrupt one can still be recognised.
+var cacheFileHead = regexp.MustCompile(`^\{\s*"format":\s*\d+,\s*"prefix":\s*("(?:[^"\\]|\\.)*"),\s*"revision":`)
+
+// A cacheFile stores the contents of one cache. It replaces only an empty file, or a cache of the same prefix.
 type cacheFile struct {
 	path, prefix string
 	log          *log.Logger
@@ -37,22 +41,48 @@ type cacheFile struct {
 	isFailing bool
 }
 
-// load reports whether the file was usable.
-func (f *cacheFile) load() (Snapshot, bool) {
-	contents, err := f.read()
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// load reports whether the file was usable. It fails if the file must not be replaced.
+func (f *cacheFile) load() (Snapshot, bool, error) {
+	text, exists, err := f.readOwn()
+	if !exists || err != nil {
+		return Snapshot{}, false, err
+	}
+	contents, err := f.parse(text)
+	if err != nil {
 		f.log.Printf("gavel: ignoring the cache file %s: %v", f.path, err)
 	}
-	return contents, err == nil
+	return contents, err == nil, nil
 }
 
-func (f *cacheFile) read() (Snapshot, error) {
-	saved, err := os.ReadFile(f.path)
-	if err != nil {
-		return Snapshot{}, err
+func (f *cacheFile) readOwn() (text string, exists bool, err error) {
+	var saved []byte
+	info, err := os.Stat(f.path)
+	if err == nil && info.Mode().IsRegular() {
+		saved, err = os.ReadFile(f.path)
 	}
+	switch text = trimmedText(saved); {
+	case errors.Is(err, fs.ErrNotExist):
+		return "", false, nil
+	case err != nil:
+		return "", true, badFile(f.path, err)
+	case !info.Mode().IsRegular() || !f.isOwn(text):
+		return "", true, badFile(f.path, fmt.Errorf("is not a cache file of the prefix %q: choose another path, or remove it", f.prefix))
+	}
+	return text, true, nil
+}
+
+func (f *cacheFile) isOwn(text string) bool {
+	if head := cacheFileHead.FindStringSubmatch(text); head != nil {
+		var prefix string
+		return json.Unmarshal([]byte(head[1]), &prefix) == nil && prefix == f.prefix
+	}
+	_, err := f.parse(text)
+	return err == nil || text == ""
+}
+
+func (f *cacheFile) parse(text string) (Snapshot, error) {
 	var document cacheDocument
-	switch err := json.Unmarshal([]byte(decodeText(saved)), &document); {
+	switch err := json.Unmarshal([]byte(text), &document); {
 	case err != nil:
 		return Snapshot{}, err
 	case document.Format != cacheFileFormat || document.Prefix == nil || document.Revision == nil || document.Entries == nil:
@@ -85,6 +115,10 @@ func (f *cacheFile) save(ctx context.Context, contents func() Snapshot) {
 	if ctx.Err() != nil {
 		return
 	}
+	select {
+	case <-f.changed: // This write includes the change.
+	default:
+	}
 	err := f.write(contents())
 	if err != nil && !f.isFailing {
 		f.log.Printf("gavel: cannot write the cache file %s: %v", f.path, err)
@@ -95,7 +129,11 @@ func (f *cacheFile) save(ctx context.Context, contents func() Snapshot) {
 }
 
 func (f *cacheFile) write(contents Snapshot) error {
-	temporary, err := os.CreateTemp(filepath.Dir(f.path), "."+filepath.Base(f.path)+".*")
+	if _, _, err := f.readOwn(); err != nil {
+		return err
+	}
+	target := followLinks(f.path)
+	temporary, err := os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*")
 	if err != nil {
 		return err
 	}
@@ -107,10 +145,22 @@ func (f *cacheFile) write(contents Snapshot) error {
 		err = closeErr
 	}
 	if err == nil {
-		err = os.Rename(temporary.Name(), f.path)
+		err = os.Rename(temporary.Name(), target)
 	}
 	if err != nil {
 		os.Remove(temporary.Name())
 	}
 	return err
+}
+
+// followLinks also follows a link whose target is missing, unlike filepath.EvalSymlinks.
+func followLinks(path string) string {
+	target, err := os.Readlink(path)
+	if err != nil {
+		return path
+	}
+	if folder, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil && !filepath.IsAbs(target) {
+		target = filepath.Join(folder, target)
+	}
+	return followLinks(target)
 }

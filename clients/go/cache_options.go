@@ -31,7 +31,8 @@ func OnState(report func(cache *Cache, state CacheState)) CacheOption {
 // valid and the cluster provides no snapshot within 2 s, the cache starts from the file, stale.
 //
 // The file is replaced atomically, with mode 0600: after the first load, at most once a second while changes
-// arrive, and by Close. An invalid file and a failed write are logged as warnings.
+// arrive, and by Close. A corrupt file and a failed write are logged as warnings. If the file is neither empty nor a
+// cache of this prefix, OpenCache fails with the code "bad-file".
 func CacheFile(path string) CacheOption { return func(c *cacheConfig) { c.path = absolute(path) } }
 
 // OpenTimeout limits the wait for the first snapshot. The default is 15 s.

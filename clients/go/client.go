@@ -11,12 +11,11 @@ import (
 	"context"
 	"errors"
 	"log"
-	"os"
 	"sync/atomic"
 	"time"
 )
 
-// Settings configures a Client. All fields are optional.
+// Settings configures a Client. All fields are optional. A GAVEL_ variable that is set but empty is an error.
 type Settings struct {
 	Endpoints []string // Each is http://HOST:PORT, HOST or unix:/PATH. The default is GAVEL_ENDPOINTS.
 	TokenFile string   // The default is GAVEL_TOKEN_FILE.
@@ -36,7 +35,10 @@ type ClientOption func(*clientConfig)
 type clientConfig struct {
 	author, sessionName string
 	jwtFile             string
-	getenv              func(string) string
+	fingerprint         string
+	discovers           *bool
+	environment         environment
+	hasEmpty            bool // JWTFile or ClusterFingerprint was given "", and would otherwise have no effect.
 }
 
 // DefaultAuthor sets the author of every write that has no Author option.
@@ -49,11 +51,24 @@ func DefaultSessionName(name string) ClientOption {
 
 // JWTFile makes the client sign in with the JWT in this file, and renew its access token. The default is
 // GAVEL_JWT_FILE. It cannot be combined with Settings.TokenFile.
-func JWTFile(path string) ClientOption { return func(c *clientConfig) { c.jwtFile = path } }
+func JWTFile(path string) ClientOption {
+	return func(c *clientConfig) { c.jwtFile, c.hasEmpty = path, c.hasEmpty || path == "" }
+}
+
+// ClusterFingerprint makes the client use only the cluster with this fingerprint. The default is
+// GAVEL_CLUSTER_FINGERPRINT, or else the first cluster that responds. If all endpoints belong to other clusters, calls
+// return ErrUnavailable with the code wrong-cluster.
+func ClusterFingerprint(fingerprint string) ClientOption {
+	return func(c *clientConfig) { c.fingerprint, c.hasEmpty = fingerprint, c.hasEmpty || fingerprint == "" }
+}
+
+// Discover sets whether the client falls back to the addresses that the cluster advertises when its endpoints fail.
+// The default is GAVEL_DISCOVER, or else true.
+func Discover(enabled bool) ClientOption { return func(c *clientConfig) { c.discovers = &enabled } }
 
 // IgnoreEnvironment makes the client ignore the GAVEL_ variables.
 func IgnoreEnvironment() ClientOption {
-	return func(c *clientConfig) { c.getenv = func(string) string { return "" } }
+	return func(c *clientConfig) { c.environment.isIgnored = true }
 }
 
 // A Client talks to one cluster. It is safe for concurrent use.
@@ -64,11 +79,11 @@ type Client struct {
 	log       *log.Logger
 	defaults  clientConfig
 
-	hasWarnedOfTTL     atomic.Bool
-	hasWarnedOfCutList atomic.Bool
-	// oldClusterUntil is the clock time until which the cluster counts as too old to open a session within an
-	// acquire.
-	oldClusterUntil atomic.Pointer[time.Duration]
+	keepAlives        *members      // All sessions leave a member together.
+	keepAliveSlots    chan struct{} // This has an element for each keep-alive that has just been sent.
+	enclosingSessions string        // These are the sessions of the `gavel lock` commands that run this process.
+
+	hasWarnedOfTTL atomic.Bool
 }
 
 // New validates the settings and returns a Client. It does not contact the cluster.
@@ -76,9 +91,12 @@ func New(settings Settings) (*Client, error) { return NewWithOptions(settings) }
 
 // NewWithOptions is New with options.
 func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error) {
-	config := clientConfig{getenv: os.Getenv}
+	var config clientConfig
 	for _, option := range options {
 		option(&config)
+	}
+	if config.hasEmpty {
+		return nil, badArgument("JWTFile and ClusterFingerprint require a non-empty argument")
 	}
 	if err := checkNote("author", config.author); err != nil {
 		return nil, err
@@ -86,14 +104,16 @@ func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error)
 	if settings.Log == nil {
 		settings.Log = log.Default()
 	}
-	members, err := newMembers(settings, config)
+	enclosing := config.environment.get("GAVEL_ENCLOSING_SESSIONS")
+	cluster, err := newCluster(settings, config)
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{members: members, clock: settings.Clock, log: settings.Log, defaults: config}
+	c := &Client{members: &members{cluster: cluster}, clock: settings.Clock, log: settings.Log, defaults: config,
+		keepAlives: &members{cluster: cluster}, keepAliveSlots: make(chan struct{}, mostKeepAlives), enclosingSessions: enclosing}
 	c.sequencer = &sequencer{client: c}
-	if members.files.jwt.path != "" {
-		members.signIn = &signIn{client: c, file: &members.files.jwt}
+	if cluster.files.jwt.path != "" {
+		cluster.signIn = &signIn{client: c, file: &cluster.files.jwt}
 	}
 	if c.clock == nil {
 		c.clock = suspendAwareClock()
@@ -102,29 +122,40 @@ func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error)
 }
 
 // Close closes idle connections. Locks stay held, and watches, caches and registrations continue.
-func (c *Client) Close() { c.members.idle.close() }
+func (c *Client) Close() { c.members.closeIdle() }
 
-// Work is a function that runs under a lock. Its context is cancelled when the lock is lost.
+// Work is a function that runs under a lock. Its context is cancelled when the lock is lost, and the work must then
+// return. Acquiring the same lock with that context fails with the code deadlock, unless it is shared or a semaphore
+// and can be granted at once.
 type Work func(ctx context.Context, lock *Lock) error
 
 // WithLock acquires the lock and runs work. The lock is released when work returns or panics, not when
 // ctx is cancelled.
 //
-// It returns the error of work, or ErrLost if work outlived the lock or was cancelled by its loss.
+// If the lock is lost, the context of work is cancelled at once. If work still runs when the lock could pass to
+// another client, the process exits with ExitLockLost, unless the options include ContinueOnLoss.
+//
+// A cancelled exec.CommandContext kills only the command itself. On Linux, the descendants of every child process that
+// has exited since the loss are therefore killed before the lock is released, except with ContinueOnLoss. If this
+// process is killed by a signal, its subprocesses run on without the lock; run the program under `gavel lock` to
+// prevent that.
+//
+// It returns the error of work, or ErrLost if the lock was lost and work returned nil or the error of its context.
 func (c *Client) WithLock(ctx context.Context, name string, work Work, options ...LockOption) error {
 	return c.WithLocks(ctx, []string{name}, work, options...)
 }
 
 // WithLocks is WithLock for several locks, which are granted atomically with one fencing token.
 func (c *Client) WithLocks(ctx context.Context, names []string, work Work, options ...LockOption) error {
-	lock, err := c.AcquireAll(ctx, names, options...)
+	lock, err := c.AcquireAll(ctx, names, forWork(options)...)
 	if err != nil {
 		return err
 	}
 	return runWithLock(ctx, lock, work)
 }
 
-// Acquire waits for the lock. The caller must release it; cancelling ctx only stops the wait.
+// Acquire waits for the lock. The caller must release it; cancelling ctx only stops the wait. The caller
+// must also stop its work after a loss: use Lock.Context, Lock.Lost or ExitOnLoss.
 func (c *Client) Acquire(ctx context.Context, name string, options ...LockOption) (*Lock, error) {
 	return c.AcquireAll(ctx, []string{name}, options...)
 }
@@ -152,12 +183,18 @@ func (c *Client) OpenSession(ctx context.Context, options ...SessionOption) (*Se
 	return c.open(ctx, r, config, false, usualPatience)
 }
 
+// forWork adds the defaults of a lock whose work the library runs.
+func forWork(options []LockOption) []LockOption {
+	defaults := lockOption(func(w *lockConfig) { w.hasWork, w.exitsOnLoss = true, true })
+	return append([]LockOption{defaults}, options...)
+}
+
 func runWithLock(outer context.Context, lock *Lock, work Work) (err error) {
 	ctx, cancel := lock.Context(outer)
 	defer func() {
 		isCancelledByLoss := errors.Is(err, context.Canceled) && outer.Err() == nil && ctx.Err() != nil
 		cancel()
-		if loss := lock.Release(); loss != nil && (err == nil || isCancelledByLoss) {
+		if loss := lock.Release(); loss != nil && (err == nil || err == ErrLost || isCancelledByLoss) {
 			err = loss
 		}
 	}()

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Programs written for 0.2.0 may use unkeyed literals and store functions, so a new field or a variadic parameter
+// Programs written for 0.3.0 may use unkeyed literals and store functions, so a new field or a variadic parameter
 // would break them.
 var (
 	_ = Settings{nil, "", "", "", "", nil, nil}

@@ -1,185 +1,158 @@
 package gavel
 
 import (
-	"bufio"
 	"bytes"
 	"context"
-	"crypto/tls"
 	"errors"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"os"
-	"sync"
+	"sync/atomic"
 	"time"
 )
 
-// A connection carries one request at a time. An http.Transport is unsuitable: it retries requests invisibly,
-// so a release could mistake its own first attempt for a loss, and it keeps goroutines running.
-type connection struct {
-	conn        net.Conn
-	reader      *bufio.Reader
-	host        string
-	idleSince   time.Time
-	certificate string // The client presented this.
+const mostIdleConnections = 1024
+
+// A link has the connections to one endpoint. All requests of a client share it.
+type link struct {
+	endpoint
+	isAdvertised bool
+	dialer       dialer
+	transport    *http.Transport
+	isVerified   atomic.Bool // The advertised endpoint has shown the cluster's fingerprint.
+	failedAt     time.Time   // The cluster's mutex guards this.
 }
 
-func connect(ctx context.Context, to endpoint, files *tlsFiles, limit time.Duration) (*connection, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+// connectLimitKey passes a request's limit for connecting through the transport.
+type connectLimitKey struct{}
+
+func newLink(to endpoint, files *tlsFiles, isAdvertised bool) *link {
+	l := &link{endpoint: to, isAdvertised: isAdvertised,
+		dialer: dialer{to: to, files: files, resolve: net.DefaultResolver.LookupHost}}
+	l.transport = &http.Transport{
+		DialContext: func(request context.Context, _, _ string) (net.Conn, error) {
+			// A handshake is not wasted if its request gets another connection first.
+			ctx, cancel := context.WithTimeout(context.Background(), request.Value(connectLimitKey{}).(time.Duration))
+			defer cancel()
+			return l.dialer.dial(ctx)
+		},
+		MaxIdleConnsPerHost: mostIdleConnections,
+		IdleConnTimeout:     longestWait,
+		DisableCompression:  true,
+	}
+	return l
+}
+
+func (l *link) isUnverified() bool { return l.isAdvertised && !l.isVerified.Load() }
+
+// exchange sends a request with these headers, and reads its response. The limit applies to the wait for the
+// response and to each pause within it, so a body is read to its end however slow the network is.
+func (l *link) exchange(ctx context.Context, r *request, header http.Header, limit time.Duration) (*response, error) {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	network, host, dial := "tcp", to.address, (&net.Dialer{}).DialContext
-	var certificate string
-	switch to.scheme {
-	case "unix":
-		network, host = "unix", to.host
-	case "https":
-		config, pair, err := files.config(to.host)
-		if err != nil {
-			return nil, err
+	var isLate atomic.Bool
+	watchdog := time.AfterFunc(limit, func() {
+		isLate.Store(true)
+		cancel()
+	})
+	defer watchdog.Stop()
+	if r.interrupt != nil {
+		go cancelOn(ctx, r.interrupt, cancel)
+	}
+
+	var began time.Time
+	r.connection.Store(nil)
+	traced := httptrace.WithClientTrace(context.WithValue(ctx, connectLimitKey{}, longer(usualSilence, r.silence)),
+		// The transport may repeat a request on another connection. Each one counts as a possible execution.
+		&httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+			c := got.Conn.(*connection)
+			r.connection.Store(c)
+			r.identity.certificate, began = c.certificate, time.Now()
+			r.timesSent++
+		}})
+	received, err := l.transport.RoundTrip(l.httpRequest(r, header).WithContext(traced))
+	var body []byte
+	if err == nil {
+		defer received.Body.Close()
+		if r.silence != 0 {
+			limit = r.silence
 		}
-		dial, certificate = (&tls.Dialer{Config: config}).DialContext, leafOf(pair)
+		body, err = io.ReadAll(idleTimeoutReader{received.Body, watchdog, limit})
 	}
-	conn, err := dial(ctx, network, to.address)
-	if err != nil {
-		return nil, err
+	switch {
+	case err == nil:
+		r.took = time.Since(began)
+		return &response{received.StatusCode, received.Header, body}, nil
+	case isLate.Load():
+		return nil, os.ErrDeadlineExceeded
+	case errors.Is(err, context.Canceled):
+		return nil, net.ErrClosed
 	}
-	return &connection{conn: conn, reader: bufio.NewReader(conn), host: host, certificate: certificate}, nil
+	return nil, r.connection.Load().causeOf(err)
 }
 
-// close skips the TLS shutdown alert, which could block on a member that does not read.
-func (c *connection) close() {
-	if secured, ok := c.conn.(*tls.Conn); ok {
-		secured.NetConn().Close()
-	} else {
-		c.conn.Close()
+func (l *link) httpRequest(r *request, header http.Header) *http.Request {
+	host := l.address
+	if l.scheme == "unix" {
+		host = l.host
 	}
-}
-
-// seemsOpen probes an idle connection. A request on one that the member has closed would count as possibly
-// executed.
-func (c *connection) seemsOpen() bool {
-	if c.conn.SetDeadline(time.Now().Add(time.Millisecond)) != nil {
-		return false
-	}
-	_, err := c.reader.Peek(1)
-	return errors.Is(err, os.ErrDeadlineExceeded)
-}
-
-// exchange sends a request and reads its response. It also reports whether the connection can be reused.
-func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_ *response, isReusable bool, _ error) {
-	done, wasClosed := make(chan struct{}), make(chan bool)
-	go func() {
-		select {
-		case <-done:
-			wasClosed <- false
-			return
-		case <-ctx.Done():
-		case <-r.interrupt:
-		}
-		c.close()
-		wasClosed <- true
-	}()
-	defer func() {
-		close(done)
-		isReusable = !<-wasClosed && isReusable
-	}()
-
-	limit := r.silence
-	if limit == 0 {
-		limit = time.Until(end)
-	}
-	r.identity.certificate = c.certificate
-	if err := c.conn.SetDeadline(end); err != nil {
-		return nil, false, err
-	}
-	// Opaque leaves the target unchanged, so the member validates a name such as a/../b.
-	sent := &http.Request{Method: r.method, URL: &url.URL{Opaque: r.target}, Host: c.host, Header: r.header}
+	// The dialer adds TLS. Opaque leaves the target unchanged, so the member validates a name such as a/../b.
+	sent := &http.Request{Method: r.method, URL: &url.URL{Scheme: "http", Host: host, Opaque: r.target}, Header: header}
 	if len(r.body) > 0 {
 		sent.Body, sent.ContentLength = io.NopCloser(bytes.NewReader(r.body)), int64(len(r.body))
 	}
-	r.timesSent++
-	began := time.Now()
-	// A member may reject a body before all of it is written, so the response is read in any case.
-	isWritten := sent.Write(c.conn) == nil
-	received, err := http.ReadResponse(c.reader, sent)
-	if err != nil {
-		return nil, false, err
-	}
-	body, err := io.ReadAll(&idleTimeoutReader{received.Body, c.conn, limit})
-	if err != nil {
-		return nil, false, err
-	}
-	r.took = time.Since(began)
-	return &response{received.StatusCode, received.Header, body}, isWritten && !received.Close, nil
+	return sent
 }
 
-// An idleTimeoutReader limits the time between two reads, so a response is read to its end however slow the
-// network is.
+func cancelOn(ctx context.Context, interrupt <-chan struct{}, cancel context.CancelFunc) {
+	select {
+	case <-interrupt:
+		cancel()
+	case <-ctx.Done():
+	}
+}
+
+// An idleTimeoutReader restarts the watchdog before each read.
 type idleTimeoutReader struct {
-	body  io.Reader
-	conn  net.Conn
-	limit time.Duration
+	body     io.Reader
+	watchdog *time.Timer
+	limit    time.Duration
 }
 
-func (p *idleTimeoutReader) Read(into []byte) (int, error) {
-	_ = p.conn.SetDeadline(time.Now().Add(p.limit)) // If this fails, the read fails too.
+func (p idleTimeoutReader) Read(into []byte) (int, error) {
+	p.watchdog.Reset(p.limit)
 	return p.body.Read(into)
 }
 
-// A pool keeps idle connections by the index of their endpoint.
-type pool struct {
-	mutex sync.Mutex
-	idle  map[int][]*connection
+// A connection records what the transport does not report.
+type connection struct {
+	net.Conn
+	socket      net.Conn // This is below TLS.
+	address     string
+	certificate string // The client presented this.
+	readError   atomic.Pointer[error]
 }
 
-func (p *pool) take(at int) *connection {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	for len(p.idle[at]) > 0 {
-		last := len(p.idle[at]) - 1
-		c := p.idle[at][last]
-		p.idle[at] = p.idle[at][:last]
-		if time.Since(c.idleSince) < longestWait {
-			return c
-		}
-		c.close()
+func (c *connection) Read(into []byte) (int, error) {
+	count, err := c.Conn.Read(into)
+	if err != nil && !errors.Is(err, net.ErrClosed) {
+		kept := err
+		c.readError.Store(&kept)
 	}
-	return nil
+	return count, err
 }
 
-func (p *pool) keep(at int, c *connection) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	if len(p.idle[at]) >= 8 {
-		c.close()
-		return
-	}
-	if p.idle == nil {
-		p.idle = map[int][]*connection{}
-	}
-	c.idleSince = time.Now()
-	p.idle[at] = append(p.idle[at], c)
-}
+// Close skips the TLS shutdown alert, which could block on a member that does not read.
+func (c *connection) Close() error { return c.socket.Close() }
 
-// drop closes the idle connections to a member after one has broken. They are probably dead too, and each would
-// cost an attempt.
-func (p *pool) drop(at int) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	for _, c := range p.idle[at] {
-		c.close()
+// causeOf prefers the network's error to the transport's, which may have kept only its text. The connection may
+// be nil.
+func (c *connection) causeOf(err error) error {
+	if c != nil && c.readError.Load() != nil {
+		return *c.readError.Load()
 	}
-	delete(p.idle, at)
-}
-
-func (p *pool) close() {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	for _, ofOne := range p.idle {
-		for _, c := range ofOne {
-			c.close()
-		}
-	}
-	p.idle = nil
+	return err
 }

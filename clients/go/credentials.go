@@ -1,21 +1,27 @@
 package gavel
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 )
 
 // renewalTime is how long a call waits for new credentials after a member has rejected ones that had worked.
 const renewalTime = 3 * time.Second
 
-var errEmptyFile = errors.New("is empty")
+var (
+	errEmptyFile = errors.New("is empty")
+	errNotText   = errors.New("is not UTF-8 text")
+)
 
 // credentials holds the files that authenticate a client. They are read at each use, so they can be renewed at
 // any time.
@@ -33,25 +39,27 @@ type credentials struct {
 // An identity is what a request presented to a member.
 type identity struct{ token, certificate string }
 
-func credentialsOf(s Settings, jwtPath string, getenv func(string) string) (*credentials, error) {
+func credentialsOf(s Settings, jwtPath string, env *environment) (*credentials, error) {
 	names := "TokenFile and JWTFile"
 	if s.TokenFile == "" && jwtPath == "" {
-		s.TokenFile, jwtPath = getenv("GAVEL_TOKEN_FILE"), getenv("GAVEL_JWT_FILE")
+		s.TokenFile, jwtPath = env.get("GAVEL_TOKEN_FILE"), env.get("GAVEL_JWT_FILE")
 		names = "GAVEL_TOKEN_FILE and GAVEL_JWT_FILE"
 	}
 	if s.TokenFile != "" && jwtPath != "" {
 		return nil, badArgument("%s cannot be used together", names)
 	}
 	if s.Cert == "" {
-		s.Cert, s.CertKey = getenv("GAVEL_CERT"), either(s.CertKey, getenv("GAVEL_CERT_KEY"))
+		s.Cert, s.CertKey = env.get("GAVEL_CERT"), env.or(s.CertKey, "GAVEL_CERT_KEY")
 	}
 	return &credentials{
 		token: tokenFile{path: absolute(s.TokenFile), log: s.Log},
 		jwt:   jwtFile{path: absolute(jwtPath)},
-		tls: tlsFiles{ca: absolute(either(s.CA, getenv("GAVEL_CA"))), cert: absolute(s.Cert),
+		tls: tlsFiles{ca: absolute(env.or(s.CA, "GAVEL_CA")), cert: absolute(s.Cert),
 			key: absolute(s.CertKey)},
 	}, nil
 }
+
+func (c *credentials) hasToken() bool { return c.token.path != "" || c.jwt.path != "" }
 
 // absolute resolves a path, because the files are read repeatedly and the program may change its directory.
 func absolute(path string) string {
@@ -120,11 +128,19 @@ func readCredentialFile(path string) (string, error) {
 	if err != nil {
 		return "", badFile(path, err)
 	}
-	text := decodeText(saved)
+	if !utf8.Valid(saved) || bytes.IndexByte(saved, 0) >= 0 {
+		return "", badFile(path, errNotText)
+	}
+	text := trimmedText(saved)
 	if text == "" {
 		return "", badFile(path, errEmptyFile)
 	}
 	return text, nil
+}
+
+// trimmedText returns the text of a file without its byte order mark and surrounding white space.
+func trimmedText(saved []byte) string {
+	return strings.TrimSpace(strings.TrimPrefix(string(saved), "\ufeff"))
 }
 
 func badFile(path string, cause error) error {

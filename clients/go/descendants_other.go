@@ -2,5 +2,8 @@
 
 package gavel
 
-// killDescendants does nothing, because there is no portable way to list processes.
-func killDescendants() {}
+// These functions do nothing, because there is no portable way to list processes.
+
+func recordDescendants(*hold) {}
+func killOrphans(*hold)       {}
+func killDescendants()        {}

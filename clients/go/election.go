@@ -7,9 +7,9 @@ import (
 )
 
 // Lead is WithLock for leader election. The key called name holds value for the leader's term.
-// If an ordinary key has that name, it is replaced, and the client logs a warning.
+// If an ordinary key has that name, Lead fails with the code key-not-ephemeral.
 func (c *Client) Lead(ctx context.Context, name, value string, work Work, options ...LockOption) error {
-	lock, err := c.AcquireLead(ctx, name, value, options...)
+	lock, err := c.AcquireLead(ctx, name, value, forWork(options)...)
 	if err != nil {
 		return err
 	}
@@ -30,24 +30,17 @@ func (c *Client) AcquireLead(ctx context.Context, name, value string, options ..
 	if err != nil {
 		return nil, err
 	}
-	c.warnOfOrdinaryKey(ctx, name, lock.session)
-	if err = lock.Proclaim(ctx, value); err == nil {
-		err = lock.Check()
+	term, cancel := lock.Context(ctx)
+	defer cancel()
+	err = lock.Proclaim(term, value)
+	if loss := lock.Check(); loss != nil {
+		err = loss
 	}
 	if err != nil {
 		lock.Release()
 		return nil, err
 	}
 	return lock, nil
-}
-
-// warnOfOrdinaryKey ignores errors, because a candidate needs no right to read the key.
-func (c *Client) warnOfOrdinaryKey(ctx context.Context, name string, s *Session) {
-	var key struct{ Session string }
-	r, limit := newRequest("GET", "/v1/config/"+quote(name)+"?meta=true"), s.cleanupLimit()
-	if c.members.callJSON(ctx, r, 3*limit, limit, &key) == nil && key.Session == "" {
-		c.log.Printf("gavel: the election replaces the ordinary key %s, and deletes it when the term ends", name)
-	}
 }
 
 // Proclaim replaces the leader's value. The lock must come from Lead or AcquireLead. It returns ErrLost if the
@@ -73,7 +66,6 @@ func (c *Client) Leader(ctx context.Context, name string) (Entry, error) { retur
 func (c *Client) Observe(ctx context.Context, name string, options ...WatchOption) func(yield func(*Entry, error) bool) {
 	return func(yield func(*Entry, error) bool) {
 		f := c.newFeed("key", name, c.newContact(name, options).record)
-		defer f.close()
 		if err := observe(ctx, f, name, yield); err != nil {
 			yield(nil, err)
 		}

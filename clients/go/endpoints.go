@@ -4,28 +4,32 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 )
 
 const ownSocket = "/run/gavel/gaveld.sock"
 
+// The zone of an IPv6 address follows "%" or "%25". It selects an interface, and is never sent.
+var zoneForm = regexp.MustCompile(`%(?:25)?([\w.~-]+)\]`)
+
 type endpoint struct {
 	text    string
 	scheme  string
-	host    string
+	host    string // This has no zone.
 	address string // This is HOST:PORT, or the path of a Unix socket.
 }
 
-func endpointsOf(texts []string, hasTLS bool, getenv func(string) string) ([]endpoint, error) {
+func endpointsOf(texts []string, hasTLS bool, env *environment) ([]endpoint, error) {
 	if texts == nil {
-		if getenv("GAVEL_CLUSTER") != "" {
+		if env.get("GAVEL_CLUSTER") != "" {
 			return nil, badArgument("client libraries do not support GAVEL_CLUSTER: pass the endpoints")
 		}
 		own := "127.0.0.1"
 		if !hasTLS && exists(ownSocket) {
 			own = "unix:" + ownSocket
 		}
-		texts = strings.Split(either(getenv("GAVEL_ENDPOINTS"), own), ",")
+		texts = strings.Split(either(env.get("GAVEL_ENDPOINTS"), own), ",")
 	}
 	var endpoints []endpoint
 	for _, text := range texts {
@@ -55,17 +59,21 @@ func parseEndpoint(text string, hasTLS bool) (endpoint, error) {
 			whole = "https://" + text
 		}
 	}
-	u, err := url.Parse(whole)
+	u, err := url.Parse(zoneForm.ReplaceAllString(whole, "]"))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" {
 		return endpoint{}, badArgument("invalid endpoint %q: expected http://HOST:PORT or unix:/PATH", text)
 	}
 	host := strings.ToLower(u.Hostname())
-	return endpoint{text, u.Scheme, host, net.JoinHostPort(host, either(u.Port(), "7400"))}, nil
+	dialled := host
+	if zone := zoneForm.FindStringSubmatch(whole); zone != nil {
+		dialled += "%" + zone[1]
+	}
+	return endpoint{text, u.Scheme, host, net.JoinHostPort(dialled, either(u.Port(), "7400"))}, nil
 }
 
-func (e endpoint) isPrivate() bool {
-	return e.scheme != "http" || e.host == "localhost" || net.ParseIP(e.host).IsLoopback()
-}
+func (e endpoint) isLocal() bool { return e.host == "localhost" || net.ParseIP(e.host).IsLoopback() }
+
+func (e endpoint) isPrivate() bool { return e.scheme == "https" || e.isLocal() }
 
 func either(first, second string) string {
 	if first != "" {

@@ -28,8 +28,7 @@ type feed struct {
 	// the request has been retried.
 	onAttempt func(err error, retriedFor time.Duration)
 
-	silence        time.Duration
-	oldMemberUntil time.Duration // Until this clock time, polls omit the consistency parameter.
+	silence time.Duration
 }
 
 // A batch is the result of one poll.
@@ -43,10 +42,8 @@ type batch struct {
 
 func (c *Client) newFeed(parameter, name string, onAttempt func(error, time.Duration)) *feed {
 	return &feed{client: c, members: c.members.clone(), filter: parameter + "=" + quote(name), onAttempt: onAttempt,
-		silence: usualSilence, oldMemberUntil: c.clock()}
+		silence: usualSilence}
 }
-
-func (f *feed) close() { f.members.idle.close() }
 
 // reach has a time limit, so that a wrong address does not look like an idle watch. It needs no quorum.
 func (f *feed) reach(ctx context.Context) error {
@@ -71,23 +68,8 @@ func (f *feed) pollOnce(ctx context.Context, since string, wait time.Duration) (
 	if since != "" {
 		target += "&since=" + quote(since)
 	}
-	isLinearizable := f.client.clock() >= f.oldMemberUntil
-	if isLinearizable {
-		target += "&consistency=linearizable"
-	}
 	sent := f.client.now()
-	var barrier int64
-	if !isLinearizable && f.isForCache {
-		var err error
-		if barrier, err = f.currentRevision(ctx); err != nil {
-			return batch{}, err
-		}
-	}
-	got, err := f.attempt(ctx, target, wait)
-	if isLinearizable && asError(err).Status == 400 {
-		f.oldMemberUntil = f.client.clock() + oldClusterTime
-		return f.pollOnce(ctx, since, wait)
-	}
+	got, err := f.attempt(ctx, target+"&consistency=linearizable", wait)
 	var polled pollResponse
 	if err == nil {
 		err = got.decode(&polled)
@@ -95,25 +77,7 @@ func (f *feed) pollOnce(ctx context.Context, since string, wait time.Duration) (
 	if err != nil {
 		return batch{}, err
 	}
-	isCurrent := !polled.More
-	if !isLinearizable {
-		if got.lacksLeader() && len(polled.Events) == 0 {
-			return batch{}, &Error{Code: "no-leader", Detail: "the member has no leader", Status: got.status, kind: ErrUnavailable}
-		}
-		isCurrent = isCurrent && polled.Since >= barrier
-	}
-	return batch{polled.updates(), polled.Position, sent, isCurrent}, nil
-}
-
-// currentRevision serves caches on version 0.2.0, which has no linearizable polls. A poll is as current once it
-// has reached the revision of this read.
-func (f *feed) currentRevision(ctx context.Context) (int64, error) {
-	var first page
-	got, err := f.attempt(ctx, "/v1/config?"+f.filter+"&keys_only=true&limit=1", 0)
-	if err == nil {
-		err = got.decode(&first)
-	}
-	return first.Revision, err
+	return batch{polled.updates(), polled.Position, sent, !polled.More}, nil
 }
 
 // snapshot returns all pages of a prefix as updates. It fetches them at once, because the cluster keeps their
@@ -179,7 +143,7 @@ func (f *feed) retry(ctx context.Context, patience time.Duration, attempt func()
 	began := time.Now()
 	for rest := firstPause; ; rest = shorter(2*rest, longestPause) {
 		wereAllSilent := true
-		for range f.members.endpoints {
+		for range f.members.all() {
 			err := attempt()
 			if !errors.Is(err, ErrUnavailable) {
 				if err == nil {
@@ -204,7 +168,6 @@ func (f *feed) retry(ctx context.Context, patience time.Duration, attempt func()
 
 type pollResponse struct {
 	Position string
-	Since    int64
 	More     bool
 	Events   []struct {
 		Entry

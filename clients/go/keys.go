@@ -10,8 +10,6 @@ import (
 	"unicode/utf8"
 )
 
-const octetStream = "application/octet-stream"
-
 // An Entry is a key and its stored bytes.
 type Entry struct {
 	Key         string `json:"key"`
@@ -38,17 +36,20 @@ type writeConfig struct {
 // 0 means that the key must not exist.
 func IfRevision(revision int64) WriteOption { return func(w *writeConfig) { w.ifRevision = &revision } }
 
-// Guard makes a write return ErrLost unless the lock is held when the cluster applies it.
+// Guard makes a write return ErrLost unless the lock is held when the cluster applies it. It covers all locks
+// of WithLocks or AcquireAll; below format level 9, the cluster checks only the first.
 func Guard(lock *Lock) WriteOption {
 	return func(w *writeConfig) { w.guard, w.hasNil = lock, w.hasNil || lock == nil }
 }
 
-// Ephemeral ties a key to a session: it is deleted when the session expires or is closed.
+// Ephemeral ties a key to a session: it is deleted when the session expires or is closed. From format level 9,
+// replacing an ordinary key requires IfRevision.
 func Ephemeral(s *Session) WriteOption {
 	return func(w *writeConfig) { w.session, w.hasNil = s, w.hasNil || s == nil }
 }
 
-// ContentType sets the content type of the value. The default is application/octet-stream.
+// ContentType sets the content type of the value. By default, a key keeps its type, and a new key gets
+// application/json under a schema and application/octet-stream otherwise.
 func ContentType(name string) WriteOption { return func(w *writeConfig) { w.contentType = name } }
 
 // Recursive makes a delete also remove all keys below the key.
@@ -98,18 +99,34 @@ func entryOf(key string, got *response) (Entry, error) {
 // Put stores a value and returns the revision. Like every write, it is applied at most once despite retries.
 // If the Guard is an election and the key is its name, the key stays tied to the leader's session.
 func (c *Client) Put(ctx context.Context, key string, value []byte, options ...WriteOption) (int64, error) {
-	w, r := newWriteConfig(options), newRequest("PUT", "/v1/config/"+quote(key))
+	w := newWriteConfig(options)
 	if w.recursive {
 		return 0, badArgument("Put does not accept Recursive")
 	}
 	if w.session == nil && w.guard != nil && w.guard.isElection && w.guard.names[0] == key {
-		w.session = w.guard.session
+		if w.session = w.guard.session; w.ifRevision == nil {
+			if err := w.guard.Check(); err != nil {
+				return 0, err
+			}
+			// The guard keeps a former leader from replacing its successor's key.
+			return c.putEphemeral(ctx, key, value, w, func(keyState) bool { return true })
+		}
 	}
+	return c.put(ctx, key, value, w)
+}
+
+func (c *Client) put(ctx context.Context, key string, value []byte, w writeConfig) (int64, error) {
+	if err := checkNote("content type", w.contentType); err != nil {
+		return 0, err
+	}
+	r := newRequest("PUT", "/v1/config/"+quote(key))
 	if w.session != nil {
 		r.target += "?session=" + w.session.id
 	}
-	r.body = value
-	r.header.Set("Content-Type", either(w.contentType, octetStream))
+	r.body = cloneBytes(value) // The transport may still read it after a cancelled call has returned.
+	if w.contentType != "" {
+		r.header.Set("Content-Type", w.contentType)
+	}
 	var done struct{ Revision int64 }
 	err := c.write(ctx, r, w, &done)
 	return done.Revision, err
@@ -197,13 +214,16 @@ func (c *Client) write(ctx context.Context, r *request, w writeConfig, into any)
 			return err
 		}
 		r.header.Set("Gavel-Lock", w.guard.Guard())
+		if count := len(w.guard.names); count > 1 {
+			r.header.Set("If-Locks-Held", strconv.Itoa(count))
+		}
 	}
 	got, err := c.sequencer.write(ctx, r, usualPatience, usualAttempt, nil)
 	if err == nil {
 		return got.decode(into)
 	}
 	if w.guard != nil && errors.Is(err, ErrLost) {
-		w.guard.markRevoked(w.guard.names[0]) // Check must fail once the caller knows of the loss.
+		w.guard.markRevoked(strings.Join(w.guard.names, " or ")) // Check must fail once the caller knows of the loss.
 	}
 	return err
 }

@@ -6,13 +6,26 @@ import (
 	"time"
 )
 
+// mostKeepAlives limits the keep-alives that a client sends at once. Thousands of sessions would otherwise each
+// open a connection, and the TLS handshakes would delay all of them.
+const mostKeepAlives = 128
+
+// longestKeepAliveInterval lets a session learn the new addresses from a member that is being removed.
+const longestKeepAliveInterval = 5 * time.Second
+
 // The following ages of the lease are measured from when the last confirmed keep-alive was sent.
-func (s *Session) dueAt() time.Duration      { return s.ttl / 3 }
+func (s *Session) dueAt() time.Duration      { return shorter(s.ttl/3, longestKeepAliveInterval) }
 func (s *Session) jeopardyAt() time.Duration { return s.ttl / 2 }
 func (s *Session) lostAt() time.Duration     { return s.ttl * 3 / 4 }
 func (s *Session) exitAt() time.Duration     { return s.ttl * 9 / 10 }
 
 func (s *Session) attemptLimit() time.Duration { return shorter(s.ttl/6, usualAttempt) }
+
+// keepAliveStagger is the time after which an unanswered keep-alive is also sent to the next member.
+func (s *Session) keepAliveStagger() time.Duration {
+	usual := shorter(s.ttl/15, time.Second)
+	return shorter(longer(usual, 2*time.Duration(s.roundTrip.Load())), s.attemptLimit())
+}
 
 // age returns the age of the lease. The caller must hold the mutex.
 func (s *Session) age() time.Duration { return s.client.since(s.confirmed) }
@@ -31,7 +44,7 @@ func (s *Session) checkExpiry() (age time.Duration) {
 		s.lose(why)
 		for _, each := range s.claims {
 			if each.lock != nil {
-				each.lock.lose(why, age)
+				each.lock.lose(why)
 			}
 		}
 	}
@@ -40,17 +53,36 @@ func (s *Session) checkExpiry() (age time.Duration) {
 
 // keepAlive continues after a loss, so that no other client gets the lock while the work still runs.
 func (s *Session) keepAlive(ctx context.Context) {
-	own := s.client.members.clone()
-	defer own.idle.close()
 	for ctx.Err() == nil && !s.isOver() {
 		if left := s.timeUntil(s.dueAt()); left > 0 {
 			// A timer does not advance while the machine is suspended.
 			pause(ctx, shorter(left, time.Second), nil)
-		} else if err := s.renew(ctx, own); asError(err).Code == "session-not-found" {
-			s.expire()
-		} else if err != nil {
+		} else if s.sendKeepAlive(ctx) != nil {
 			pause(ctx, shorter(s.ttl/60, time.Second/2), nil)
 		}
+	}
+}
+
+// sendKeepAlive waits only briefly for the response, so that there is time to try every member. The request stays
+// open, because the link may just be slow.
+func (s *Session) sendKeepAlive(ctx context.Context) error {
+	select {
+	case s.client.keepAliveSlots <- struct{}{}:
+		defer func() { <-s.client.keepAliveSlots }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	members, result := s.client.keepAlives, make(chan error, 1)
+	at, r := members.visit(), newRequest("POST", "/v1/sessions/"+s.id+"/keepalive")
+	s.start(func() { result <- s.renew(ctx, r) })
+	slow := time.NewTimer(s.keepAliveStagger())
+	defer slow.Stop()
+	select {
+	case err := <-result:
+		return err
+	case <-slow.C:
+		members.leave(at, r)
+		return nil
 	}
 }
 
@@ -59,20 +91,15 @@ type renewal struct {
 		Name  string
 		Token int64
 	}
-	HeldCount int `json:"held_count"`
-	Revision  int64
+	Revision int64
 }
 
-func (r renewal) isCut() bool { return len(r.Held) < r.HeldCount }
-
-// covers reports whether the list would include the lock if it were held. The list is sorted.
-func (r renewal) covers(name string) bool {
-	return !r.isCut() || len(r.Held) > 0 && name <= r.Held[len(r.Held)-1].Name
-}
-
-func (s *Session) renew(ctx context.Context, own *members) error {
+func (s *Session) renew(ctx context.Context, r *request) error {
 	sent := s.client.now()
-	got, err := own.attempt(ctx, newRequest("POST", "/v1/sessions/"+s.id+"/keepalive"), s.attemptLimit())
+	got, err := s.client.keepAlives.attempt(ctx, r, s.attemptLimit())
+	if refusal := asError(err); refusal.Code == "session-not-found" {
+		s.expire(refusal)
+	}
 	if err != nil {
 		return err
 	}
@@ -86,8 +113,10 @@ func (s *Session) renew(ctx context.Context, own *members) error {
 	if renewed.Held != nil {
 		s.reconcile(ctx, renewed)
 	}
-	s.confirmed = sent
-	s.roundTrip.Store(int64(s.age()))
+	if sent.awake.After(s.confirmed.awake) { // Responses may overtake each other.
+		s.confirmed = sent
+	}
+	s.roundTrip.Store(int64(s.client.since(sent)))
 	s.notifyChange()
 	return nil
 }
@@ -103,17 +132,13 @@ func (s *Session) reconcile(ctx context.Context, renewed renewal) {
 			strays[each.Name], s.released[each.Name] = each.Token, each.Token
 		}
 	}
-	if renewed.isCut() && !s.client.hasWarnedOfCutList.Swap(true) {
-		go s.client.log.Printf("gavel: the member lists only %d of the %d locks of session %s, so a forced release "+
-			"may go unnoticed; upgrade the cluster", len(held), renewed.HeldCount, s.id)
-	}
 	for name, each := range s.claims {
 		if each.lock == nil {
 			if held[name] != 0 {
 				each.retry() // The member at which it waits may have stalled.
 			}
-		} else if renewed.covers(name) && renewed.Revision >= each.lock.token && held[name] != each.lock.token {
-			each.lock.lose(name+" was revoked", s.age())
+		} else if renewed.Revision >= each.lock.token && held[name] != each.lock.token {
+			each.lock.loseToOthers(name + " was revoked")
 		}
 	}
 	if len(strays) > 0 {

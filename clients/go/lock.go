@@ -11,8 +11,15 @@ import (
 	"time"
 )
 
-// ExitLockLost is the exit code of ExitOnLoss.
+// ExitLockLost is the exit code of a process whose work has outlived its lock.
 const ExitLockLost = 122
+
+const (
+	// unwindTime is how long work has to return when its lock may already have another holder.
+	unwindTime = 500 * time.Millisecond
+	// exitMessageTime keeps a blocked standard error from delaying the exit.
+	exitMessageTime = 50 * time.Millisecond
+)
 
 // A Lock is held until Release is called. It is safe for concurrent use.
 // The client logs a warning if a held Lock is garbage collected.
@@ -34,13 +41,15 @@ type hold struct {
 	lockFacts
 	exitsOnLoss bool
 	isElection  bool
+	hasWork     bool // The library runs work under the lock.
 	endsAt      time.Time
 	releasing   sync.Once
 
 	// The session's mutex guards these fields.
 	why        string // This says why the lock was lost.
 	isReleased bool
-	timers     []*time.Timer
+	passedOn   *stamp // From this time, another client may hold the lock.
+	holdLimit  *time.Timer
 	contexts   map[context.Context]func(cause error)
 }
 
@@ -58,9 +67,13 @@ func newLock(h *hold) *Lock {
 // newHold creates a held lock. The caller must hold the session's mutex.
 func newHold(s *Session, names []string, token int64, w lockConfig) *hold {
 	l := &hold{lockFacts: lockFacts{names, token, s, make(chan struct{})}, exitsOnLoss: w.exitsOnLoss, isElection: w.isElection,
-		endsAt: time.Now().Add(w.holdAtMost), contexts: map[context.Context]func(error){}}
+		hasWork: w.hasWork, endsAt: time.Now().Add(w.holdAtMost), contexts: map[context.Context]func(error){}}
 	if w.holdAtMost < forever {
-		l.unlessReleased(w.holdAtMost, l.checkExpiry)
+		l.holdLimit = time.AfterFunc(w.holdAtMost, func() {
+			s.mutex.Lock()
+			defer s.mutex.Unlock()
+			l.checkExpiry()
+		})
 	}
 	return l
 }
@@ -87,8 +100,8 @@ func (l *Lock) Check() error {
 	return nil
 }
 
-// Err returns ErrLost, with the reason, if the lock was lost. Unlike Check, it returns nil after a
-// successful release.
+// Err returns ErrLost, with the reason, if the lock was lost. The reason includes who asked the holder to
+// stop, and why. Unlike Check, it returns nil after a successful release.
 func (l *Lock) Err() error {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
@@ -117,9 +130,10 @@ func (l *Lock) Confirm(ctx context.Context) error {
 }
 
 // Context returns a context that is cancelled when the lock is released or lost. From Go 1.20,
-// context.Cause returns ErrLost after a loss.
+// context.Cause returns ErrLost after a loss. An acquire with this context fails with the code deadlock instead of
+// waiting for the same lock.
 func (l *Lock) Context(parent context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := withCause(parent)
+	ctx, cancel := withCause(withHold(parent, l.hold))
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
 	l.contexts[ctx] = cancel
@@ -144,11 +158,12 @@ func (l *Lock) Release() error {
 		s.mutex.Lock()
 		l.checkExpiry()
 		l.isReleased = true
-		for _, timer := range l.timers {
-			timer.Stop()
+		if l.holdLimit != nil {
+			l.holdLimit.Stop()
 		}
 		l.endContexts(nil)
 		s.mutex.Unlock()
+		killOrphans(l.hold)
 
 		var wasHeld bool
 		// Closing a session reports only whether it still held any lock.
@@ -157,7 +172,7 @@ func (l *Lock) Release() error {
 		} else {
 			wasHeld = s.release(l.names, l.token)
 			s.forget(l.names)
-			if s.isSingleLock {
+			if s.isSingleLock || s.isCloseDeferred.Load() {
 				s.Close()
 			}
 		}
@@ -171,7 +186,8 @@ func (l *Lock) Release() error {
 	return l.Err()
 }
 
-// Guard returns the Gavel-Lock header value that makes a write conditional on this lock.
+// Guard returns the Gavel-Lock header value that makes a write conditional on this lock. With several
+// locks, also send their number in the header If-Locks-Held, as the write option Guard does.
 func (l *Lock) Guard() string {
 	return fmt.Sprintf("%s;token=%d;session=%s", quote(l.names[0]), l.token, l.session.id)
 }
@@ -179,7 +195,38 @@ func (l *Lock) Guard() string {
 func (l *hold) markRevoked(name string) {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
-	l.lose(name+" was revoked", l.session.age())
+	l.loseToOthers(name + " was revoked")
+}
+
+// exitUnlessReleased ends the process before another client can get the lock, which is lost. Keep-alives that are
+// confirmed meanwhile postpone that.
+func (l *hold) exitUnlessReleased() {
+	s := l.session
+	for {
+		s.mutex.Lock()
+		if l.isReleased {
+			s.mutex.Unlock()
+			return
+		}
+		left := l.timeUntilExit()
+		if left <= 0 {
+			exitAfterLoss(l.loss()) // The mutex stays locked, so the caller cannot go on as if the work had finished.
+		}
+		s.mutex.Unlock()
+		time.Sleep(shorter(left, unwindTime/5))
+	}
+}
+
+func exitAfterLoss(loss error) {
+	killDescendants()
+	written := make(chan struct{})
+	go func() {
+		fmt.Fprintf(os.Stderr, "%v; exiting with code %d, because the work has not stopped and the lock may pass to another "+
+			"client (gavel.ContinueOnLoss turns this off)\n", loss, ExitLockLost)
+		close(written)
+	}()
+	pause(context.Background(), exitMessageTime, written)
+	os.Exit(ExitLockLost)
 }
 
 // The caller of the following methods must hold the session's mutex.
@@ -188,36 +235,44 @@ func (l *hold) checkExpiry() {
 	if l.isReleased {
 		return
 	}
-	if age := l.session.checkExpiry(); time.Until(l.endsAt) <= 0 {
-		l.lose("the lock was held for longer than HoldAtMost", age)
+	if l.session.checkExpiry(); time.Until(l.endsAt) <= 0 {
+		l.lose("the lock was held for longer than HoldAtMost")
 		l.session.stopKeepAlive() // The session must expire even if the program hangs.
 	}
 }
 
-// lose marks the lock as lost. The age of the lease determines how long the work has to stop.
-func (l *hold) lose(why string, age time.Duration) {
+// lose marks the lock as lost, although the cluster may still reserve it for this holder.
+func (l *hold) lose(why string) {
 	if l.why != "" || l.isReleased {
 		return
 	}
 	l.why = why
-	if s := l.session; l.exitsOnLoss {
-		l.unlessReleased(s.exitAt()-longer(age, s.lostAt()), func() {
-			killDescendants()
-			os.Exit(ExitLockLost)
-		})
+	if l.exitsOnLoss {
+		recordDescendants(l)
+		go l.exitUnlessReleased()
 	}
 	l.endContexts(ErrLost)
 	close(l.lost)
 }
 
-func (l *hold) unlessReleased(within time.Duration, act func()) {
-	l.timers = append(l.timers, time.AfterFunc(within, func() {
-		l.session.mutex.Lock()
-		defer l.session.mutex.Unlock()
-		if !l.isReleased {
-			act()
-		}
-	}))
+// loseToOthers marks the lock as lost and available to other clients.
+func (l *hold) loseToOthers(why string) {
+	if l.passedOn == nil {
+		now := l.session.client.now()
+		l.passedOn = &now
+	}
+	l.lose(why)
+}
+
+func (l *hold) timeUntilExit() time.Duration {
+	s := l.session
+	if s.age() >= s.ttl { // The process was suspended.
+		l.loseToOthers(l.why)
+	}
+	if l.passedOn != nil {
+		return unwindTime - s.client.since(*l.passedOn)
+	}
+	return s.exitAt() - s.age()
 }
 
 func (l *hold) endContexts(cause error) {

@@ -52,7 +52,7 @@ func TestAPanicReleasesAndLeavesNoGoroutine(t *testing.T) {
 	runs := func() bool {
 		stacks := make([]byte, 1<<20)
 		text := string(stacks[:runtime.Stack(stacks, true)])
-		return strings.Contains(text, "(*Session)") || strings.Contains(text, "(*connection)")
+		return strings.Contains(text, "(*Session)")
 	}
 	defer func() {
 		if got := recover(); got != "own" || m.times(closing) != 1 {

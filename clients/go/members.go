@@ -18,43 +18,28 @@ const (
 // members presents the cluster as one server. Any member can serve any request, so a failed request is retried
 // at the next one.
 type members struct {
-	endpoints []endpoint
-	files     *credentials
-	signIn    *signIn // This is nil without a JWT file.
-	current   atomic.Int32
+	*cluster
+	current atomic.Pointer[visit] // This is nil before the first request.
 	// This is the highest Gavel-Revision received. A race may leave it lower, which is safe.
 	revision atomic.Int64
-	idle     pool
 }
 
-func newMembers(settings Settings, config clientConfig) (*members, error) {
-	files, err := credentialsOf(settings, config.jwtFile, config.getenv)
-	if err != nil {
-		return nil, err
-	}
-	endpoints, err := endpointsOf(settings.Endpoints, files.tls.ca != "" || files.tls.cert != "", config.getenv)
-	if err != nil {
-		return nil, err
-	}
-	for _, each := range endpoints {
-		if (files.token.path != "" || files.jwt.path != "") && !each.isPrivate() {
-			return nil, badArgument("an access token requires an https://, unix: or loopback endpoint")
-		}
-	}
-	return &members{endpoints: endpoints, files: files}, nil
-}
+// A visit lasts from the choice of a link to its first failure, so concurrent requests that fail leave it only once.
+type visit struct{ *link }
 
-// clone returns the same members with separate connections. Other requests then cannot move the copy back to a
-// member that it has just left.
+// clone returns the same members with their own choice of a link. Other requests then cannot move the copy back to
+// a member that it has just left.
 func (m *members) clone() *members {
-	own := &members{endpoints: m.endpoints, files: m.files, signIn: m.signIn}
+	own := &members{cluster: m.cluster}
 	own.current.Store(m.current.Load())
 	return own
 }
 
-// shareOf divides the patience so that each member gets one attempt.
-func (m *members) shareOf(patience time.Duration) time.Duration {
-	return patience / time.Duration(len(m.endpoints))
+func (m *members) visit() *visit {
+	if m.current.Load() == nil {
+		m.current.CompareAndSwap(nil, &visit{m.next(nil, true)})
+	}
+	return m.current.Load()
 }
 
 // call retries after transient errors. The patience limits the whole call, and the limit applies to each
@@ -62,7 +47,7 @@ func (m *members) shareOf(patience time.Duration) time.Duration {
 func (m *members) call(ctx context.Context, r *request, patience, limit time.Duration) (*response, error) {
 	end := time.Now().Add(patience)
 	for rest := firstPause; ; rest = shorter(2*rest, longestPause) {
-		for range m.endpoints {
+		for range m.all() {
 			got, err := m.attempt(ctx, r, longer(shorter(limit, time.Until(end)), firstPause))
 			if !errors.Is(err, ErrUnavailable) {
 				return got, r.explain(err)
@@ -114,70 +99,76 @@ func (m *members) send(ctx context.Context, r *request, limit time.Duration) (*r
 	if r.identity.token = token; token != "" {
 		r.header.Set("Authorization", "Bearer "+token)
 	}
-	at := int(m.current.Load())
-	got, err := m.exchange(ctx, at, r, limit)
+	at := m.visit()
+	got, err := m.exchange(ctx, at.link, r, limit)
 	switch {
 	case err == nil:
-		if revision := got.revision(); revision > m.revision.Load() {
-			m.revision.Store(revision)
-		}
-		if got.isRejection() {
-			r.rejections++
-		}
-		err = got.refusal(m.endpoints[at])
-		status := asError(err).Status
-		if (status == 401 || status == 403) && r.identity.certificate != "" {
-			m.idle.close() // Only a new connection can present a renewed certificate.
-		}
-		if status == 401 || (status == 403 && m.files.token.wasEmpty(token)) {
-			return got, m.files.rejection(ctx, r, asError(err))
-		}
-		if err == nil || status != 0 {
-			m.files.hasWorked.Store(true)
-		}
+		err = m.refusal(ctx, at.link, r, got)
 	case asError(err).Code == "bad-file":
 		return nil, err
 	case ctx.Err() != nil:
 		// A stalled member would otherwise get every request of a caller with short deadlines. An acquire is
 		// the exception: a withdrawal through another member could overtake it.
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && r.interrupt == nil {
-			m.advance(at)
+			m.leave(at, r)
 		}
 		return nil, ctx.Err()
-	default:
-		m.idle.drop(at)
-		err = unreachable(m.endpoints[at], err)
+	case asError(err).Code == "":
+		err = unreachable(at.endpoint, err)
 	}
-	// A member without a leader sends no watch events.
-	if errors.Is(err, ErrUnavailable) || got.lacksLeader() {
-		m.advance(at)
-	}
-	return got, err
-}
-
-// advance moves to the next member, unless another request has already done so.
-func (m *members) advance(at int) {
-	m.current.CompareAndSwap(int32(at), int32((at+1)%len(m.endpoints)))
-}
-
-func (m *members) exchange(ctx context.Context, at int, r *request, limit time.Duration) (_ *response, err error) {
-	end := time.Now().Add(limit)
-	c := m.idle.take(at)
-	// The probe takes a millisecond, so a connection in constant use skips it.
-	if c != nil && r.method == "DELETE" && time.Since(c.idleSince) > 10*time.Millisecond && !c.seemsOpen() {
-		c.close()
-		c = nil
-	}
-	if c == nil {
-		if c, err = connect(ctx, m.endpoints[at], &m.files.tls, shorter(limit, longer(usualSilence, r.silence))); err != nil {
-			return nil, err
+	switch refusal := asError(err); {
+	case r.isQueued && refusal.isSilence() && r.connection.Load() != nil:
+		// Silence is normal in a queue. If the member has stalled, the session's keep-alives have found another.
+		m.move(at, m.working.Load())
+	case refusal.Status == 429:
+		m.move(at, m.next(at.link, at.isAdvertised))
+	case errors.Is(err, ErrUnavailable) || got.lacksLeader(): // A member without a leader sends no watch events.
+		m.leave(at, r)
+		if at.isUnverified() {
+			refusal.rank = rankSilence // The failure of a configured endpoint tells the user more.
 		}
-	}
-	got, isReusable, err := c.exchange(ctx, r, end)
-	if isReusable {
-		m.idle.keep(at, c)
-	} else {
-		c.close()
+	default:
+		m.working.Store(at.link)
 	}
 	return got, err
+}
+
+// refusal returns the error that a response stands for, if any.
+func (m *members) refusal(ctx context.Context, from *link, r *request, got *response) error {
+	if revision := got.revision(); revision > m.revision.Load() {
+		m.revision.Store(revision)
+	}
+	err := got.refusal(from.endpoint)
+	refusal := asError(err)
+	isDenied := refusal.Status == 401 || refusal.Status == 403
+	if isDenied && r.identity.certificate != "" {
+		m.closeIdle() // Only a new connection can present a renewed certificate.
+	}
+	switch {
+	case from.isAdvertised && (refusal.Status == 421 || isDenied && !m.files.hasToken() && r.identity.certificate == ""):
+		// The client's identity may come from the socket or the proxy that is its configured endpoint.
+		return failure(ErrUnavailable, refusal.Code, "at the advertised address %s: %s", from.text, refusal.Detail)
+	case refusal.Status == 401 || refusal.Status == 403 && m.files.token.wasEmpty(r.identity.token):
+		return m.files.rejection(ctx, r, refusal)
+	case err == nil || refusal.Status != 0:
+		m.files.hasWorked.Store(true)
+	}
+	return err
+}
+
+// move ends a visit, unless another request has already done so.
+func (m *members) move(from *visit, to *link) { m.current.CompareAndSwap(from, &visit{to}) }
+
+// leave moves away from the member at which a request has failed. One endpoint may stand for several members, so
+// only a new connection can reach another one.
+func (m *members) leave(from *visit, r *request) {
+	if m.current.Load() != from {
+		return
+	}
+	if c := r.connection.Load(); c != nil {
+		from.dialer.recordFailure(c.address)
+	}
+	from.transport.CloseIdleConnections()
+	// A client behind a proxy may reach no advertised address, and must not spend its lease on trying them all.
+	m.move(from, m.next(from.link, !from.isUnverified()))
 }

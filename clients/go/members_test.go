@@ -38,7 +38,6 @@ func TestAFeedRaisesItsLimitOfSilenceForASlowLink(t *testing.T) {
 	m := newMock(t)
 	m.on("GET /slow", func(http.ResponseWriter, *http.Request) { time.Sleep(150 * time.Millisecond) })
 	f := m.newFeed("prefix", "", func(error, time.Duration) {})
-	defer f.close()
 	f.silence = 50 * time.Millisecond
 	ctx, cancel := context.WithTimeout(background, 10*time.Second)
 	defer cancel()

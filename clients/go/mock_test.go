@@ -41,9 +41,6 @@ func aborts(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 func hangs(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 func newMock(t *testing.T) *mock {
-	for _, name := range []string{"GAVEL_TOKEN_FILE", "GAVEL_JWT_FILE", "GAVEL_CA", "GAVEL_CERT"} {
-		t.Setenv(name, "")
-	}
 	m := &mock{counts: map[string]int{}, handlers: map[string]http.HandlerFunc{
 		"POST /v1/sessions":              responds(201, `{"id":"s1"}`),
 		"POST /v1/sessions/s1/keepalive": responds(200, `{}`),
@@ -53,8 +50,8 @@ func newMock(t *testing.T) *mock {
 	}}
 	server := httptest.NewServer(m)
 	t.Cleanup(server.Close)
-	client, err := New(Settings{Endpoints: []string{server.URL}, Log: log.New(&m.warnings, "", 0),
-		Clock: func() time.Duration { return time.Duration(m.slept.Load()) }})
+	client, err := NewWithOptions(Settings{Endpoints: []string{server.URL}, Log: log.New(&m.warnings, "", 0),
+		Clock: func() time.Duration { return time.Duration(m.slept.Load()) }}, IgnoreEnvironment())
 	if err != nil {
 		t.Fatal(err)
 	}

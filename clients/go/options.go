@@ -23,6 +23,7 @@ type lockConfig struct {
 	metadata         map[string]any
 	exitsOnLoss      bool
 	isElection       bool
+	hasWork          bool
 	session          *Session
 }
 
@@ -44,7 +45,8 @@ func LockDelay(d time.Duration) SessionOption { return func(t *sessionConfig) { 
 // SessionName sets the name that other clients see when they inspect the session or its locks.
 func SessionName(name string) SessionOption { return func(t *sessionConfig) { t.name = name } }
 
-// Timeout limits the wait for the lock. A timeout of 0 tries once without queueing.
+// Timeout limits the wait for the lock, which also continues through an outage. A timeout of 0 tries once without
+// queueing, and a negative one is an error.
 func Timeout(d time.Duration) LockOption { return lockOption(func(w *lockConfig) { w.timeout = d }) }
 
 // Shared acquires the lock in shared mode.
@@ -61,8 +63,12 @@ func HoldAtMost(d time.Duration) LockOption {
 	return lockOption(func(w *lockConfig) { w.holdAtMost = d })
 }
 
-// ExitOnLoss exits the process with ExitLockLost unless a lost lock is released in time. On Linux, it
-// first kills the descendants of the process.
+// ContinueOnLoss keeps the process running when the work of WithLock, WithLocks or Lead outlives its lock. The
+// caller must then make sure that the work does no harm while another client holds the lock.
+func ContinueOnLoss() LockOption { return lockOption(func(w *lockConfig) { w.exitsOnLoss = false }) }
+
+// ExitOnLoss exits the process with ExitLockLost unless a lost lock is released before it can pass to another
+// client. On Linux, it first kills the descendants of the process. This is the default of WithLock, WithLocks and Lead.
 func ExitOnLoss() LockOption { return lockOption(func(w *lockConfig) { w.exitsOnLoss = true }) }
 
 // InSession uses an existing session instead of a new one. A session cannot acquire the same name twice.
@@ -79,6 +85,9 @@ func (c *Client) newLockConfig(options []LockOption) (lockConfig, error) {
 	}
 	if w.session != nil && (w.hasSessionConfig || w.holdAtMost < forever) {
 		return w, badArgument("TTL, LockDelay, SessionName and HoldAtMost cannot be used with an existing session")
+	}
+	if w.timeout < 0 {
+		return w, badArgument("Timeout must not be negative: pass 0 to try once, or omit it for no limit")
 	}
 	if w.holdAtMost <= 0 {
 		return w, badArgument("HoldAtMost must be positive")

@@ -2,18 +2,13 @@ package gavel
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/pem"
 	"errors"
-	"regexp"
+	"fmt"
 	"strings"
 )
 
-// A block begins a line, or directly follows another block. One that was commented out does not match.
-var pemBlock = regexp.MustCompile(`(?s)(?:^|[\r\n])[ \t\x{feff}]*-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END [A-Z0-9 ]+-----`)
-
-// A pemFile has the usable blocks of a file. Package pem alone rejects indented and joined blocks, which the
-// command line accepts.
+// A pemFile has the usable blocks of a file.
 type pemFile struct {
 	path          string
 	blocks        []byte // These are in canonical form.
@@ -23,23 +18,29 @@ type pemFile struct {
 func readPEM(path string) (pemFile, error) {
 	file := pemFile{path: path}
 	text, err := readCredentialFile(path)
-	for found := pemBlock.FindStringSubmatchIndex(text); found != nil; found = pemBlock.FindStringSubmatchIndex(text) {
-		label, body := text[found[2]:found[3]], text[found[4]:found[5]]
-		if strings.Contains(body, "-----BEGIN ") { // This block lacks its END line, but the next may be complete.
-			text = text[found[4]:]
-			continue
-		}
-		text = text[found[1]:]
-		if strings.HasPrefix(label, "ENCRYPTED ") || strings.Contains(body, ",ENCRYPTED") {
+	if errors.Is(err, errNotText) {
+		return file, badFile(path, fmt.Errorf("%w in PEM format", errNotText))
+	} else if err != nil {
+		return file, err
+	}
+	text = strings.ReplaceAll(text, "\n\ufeff", "\n") // Concatenated files keep their byte order marks.
+	read := 0
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		read++
+		if strings.HasPrefix(block.Type, "ENCRYPTED ") || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED") {
 			file.hasPassphrase = true
-		} else if der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(body), "")); err == nil {
-			file.blocks = append(file.blocks, pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der})...)
+		} else {
+			file.blocks = append(file.blocks, pem.EncodeToMemory(block)...)
 		}
 	}
-	if strings.LastIndex(text, "-----BEGIN") > strings.LastIndex(text, "-----END") {
-		err = badFile(path, errors.New("is cut short: its last block lacks the END line"))
+	// Decode silently skips a block that it cannot read.
+	for _, mark := range []string{"-----BEGIN", "-----END"} {
+		if expected := strings.Count(text, mark); read < expected {
+			return file, badFile(path, fmt.Errorf("has an incomplete or malformed PEM block (read %d of %d); "+
+				"each BEGIN and END must be on its own line, without indentation", read, expected))
+		}
 	}
-	return file, err
+	return file, nil
 }
 
 // has reports whether the label of a block ends with the given words.

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 )
@@ -26,7 +27,10 @@ type request struct {
 	took           time.Duration // This is the duration of the attempt that got a response.
 	identity       identity      // The latest attempt presented this.
 	silence        time.Duration // If set, this limits connecting, and each pause within the response.
+	isQueued       bool          // The response comes only when a lock is granted.
 	failsFast      bool          // A 401 does not wait for renewed credentials, because the caller retries anyway.
+
+	connection atomic.Pointer[connection] // The latest attempt got this, if any.
 }
 
 type response struct {
@@ -78,6 +82,8 @@ func (a *response) revision() int64 {
 	revision, _ := strconv.ParseInt(a.header.Get("Gavel-Revision"), 10, 64)
 	return revision
 }
+
+func (a *response) fingerprint() string { return a.header.Get("Gavel-Cluster") }
 
 func (a *response) lacksLeader() bool { return a.header.Get("Gavel-Leader") == "none" }
 

@@ -2,6 +2,7 @@ package gavel
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"sync"
@@ -23,12 +24,13 @@ type Session struct {
 	over         chan struct{}
 	lost         chan struct{}
 
-	stopKeepAlive context.CancelFunc
-	stopWatching  context.CancelFunc
-	running       sync.WaitGroup
-	closing       sync.Once
-	closeError    error
-	roundTrip     atomic.Int64 // This is measured when the session is opened, and at each keep-alive.
+	stopKeepAlive   context.CancelFunc
+	stopWatching    context.CancelFunc
+	running         sync.WaitGroup
+	closing         sync.Once
+	closeError      error
+	isCloseDeferred atomic.Bool
+	roundTrip       atomic.Int64 // This is measured when the session is opened, and at each keep-alive.
 
 	mutex     sync.Mutex // This guards the fields below, and the state of the session's locks.
 	confirmed stamp      // The last confirmed keep-alive was sent at this time.
@@ -165,9 +167,16 @@ func (s *Session) Check() error {
 
 // Close releases the session's locks and deletes its ephemeral keys. Its only error is ErrLost, if the
 // session was already gone. If no member responds in time, the session expires after its TTL.
+//
+// If WithLock or WithLocks is running work in the session, Close cancels that work and returns. The session is then
+// closed when the last such work has returned.
 func (s *Session) Close() error {
+	if s.deferClose() {
+		s.end("the session was closed", true)
+		return nil
+	}
 	s.closing.Do(func() {
-		s.end("the session was closed")
+		s.end("the session was closed", false)
 		s.stopKeepAlive()
 		s.stopWatching()
 		if s.cleanUp(context.Background(), "/v1/sessions/"+s.id) == wasGone {
@@ -176,6 +185,19 @@ func (s *Session) Close() error {
 		s.running.Wait()
 	})
 	return s.closeError
+}
+
+// deferClose reports whether work still runs under a lock of the session. Its release then closes the session.
+func (s *Session) deferClose() bool {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	for _, each := range s.claims {
+		if l := each.lock; l != nil && l.hasWork && !l.isReleased {
+			s.isCloseDeferred.Store(true)
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Session) start(work func()) {
@@ -195,18 +217,20 @@ func (s *Session) isOver() bool {
 	}
 }
 
-func (s *Session) end(why string) {
+func (s *Session) end(why string, keepsLocks bool) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if s.isOver() {
-		return
+	if !s.isOver() {
+		close(s.over)
 	}
-	close(s.over)
 	for _, each := range s.claims {
-		if each.lock == nil {
+		switch {
+		case each.lock == nil:
 			each.retry()
-		} else {
-			each.lock.lose(why, s.age())
+		case keepsLocks:
+			each.lock.lose(why)
+		default:
+			each.lock.loseToOthers(why)
 		}
 	}
 	s.notifyChange()
@@ -224,13 +248,34 @@ func (s *Session) lose(why string) {
 	}
 }
 
-// expire handles the report that the cluster no longer has the session.
-func (s *Session) expire() {
-	const why = "the session expired or was closed, or an administrator requested the lock"
+// expire handles the error session-not-found. A session that was asked to stop keeps its locks until its TTL ends.
+func (s *Session) expire(refusal *Error) {
+	var problem struct {
+		Asked *stopRequest `json:"asked_to_let_go"`
+	}
+	_ = json.Unmarshal(refusal.Problem, &problem) // Without the field, the locks must be assumed to have passed on.
+	why := "the session expired, or was closed or ended"
+	if problem.Asked != nil {
+		why = problem.Asked.String()
+	}
 	s.mutex.Lock()
 	s.lose(why)
 	s.mutex.Unlock()
-	s.end(why)
+	s.end(why, problem.Asked != nil)
+}
+
+// A stopRequest says who asked a session to release its locks, and why. Each field may be empty.
+type stopRequest struct{ Author, Reason, Identity string }
+
+func (r stopRequest) String() string {
+	text := "asked to stop by " + either(r.Author, either(r.Identity, "an administrator"))
+	if r.Author != "" && r.Identity != "" {
+		text += " (identity " + r.Identity + ")"
+	}
+	if r.Reason != "" {
+		text += ": " + r.Reason
+	}
+	return text
 }
 
 // notifyChange wakes all waiters. The caller must hold the mutex.

@@ -109,8 +109,11 @@ func (s *signIn) current(ctx context.Context, send sender, limit time.Duration) 
 	s.running = own
 	s.mutex.Unlock()
 
-	token, err = s.exchange(ctx, send, jwt, limit)
-	s.finish(own, jwt, token, err)
+	renewed, err := s.exchange(ctx, send, jwt, token, limit)
+	if token != nil && asError(err).Code == "unauthenticated" { // The current token was revoked.
+		renewed, err = s.exchange(ctx, send, jwt, nil, limit)
+	}
+	s.finish(own, jwt, renewed, err)
 	return own.token, own.err
 }
 
@@ -155,17 +158,18 @@ func (e *tokenExchange) await(ctx context.Context, limit time.Duration) (*issued
 	return nil, silence
 }
 
-func (s *signIn) exchange(ctx context.Context, send sender, jwt string, limit time.Duration) (*issuedToken, error) {
+// exchange signs in. Presenting the current token, if there is one, makes that a renewal, which no limit refuses.
+func (s *signIn) exchange(ctx context.Context, send sender, jwt string, current *issuedToken, limit time.Duration) (*issuedToken, error) {
 	r, err := withJSON("POST", "/v1/access/sign-in", object{"jwt": jwt})
 	if err != nil {
 		return nil, err
 	}
+	if current != nil {
+		r.header.Set("Authorization", "Bearer "+current.text)
+	}
 	requested := s.client.now()
 	got, err := send(ctx, r, limit)
 	if refusal := (*Error)(nil); errors.As(err, &refusal) && refusal.Status != 0 {
-		if refusal.Status == 404 {
-			refusal.Code, refusal.Detail = "needs-level", "the member is older than Gavel 0.3.0: upgrade the cluster"
-		}
 		refusal.Detail = "cannot sign in with " + s.file.path + ": " + refusal.Detail
 	}
 	if err != nil {

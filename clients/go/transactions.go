@@ -70,8 +70,11 @@ func OpDelete(key string, options ...WriteOption) Operation {
 }
 
 func withValue(key string, value []byte, contentType string) object {
-	return object{"key": key, "value": base64.StdEncoding.EncodeToString(value), "encoding": "base64",
-		"content_type": either(contentType, octetStream)}
+	fields := object{"key": key, "value": base64.StdEncoding.EncodeToString(value), "encoding": "base64"}
+	if contentType != "" {
+		fields["content_type"] = contentType
+	}
+	return fields
 }
 
 // Transact runs a transaction. It accepts the options Guard, Author and Reason. A failed condition is not an error.

@@ -46,7 +46,6 @@ func OnContact(report func(connected bool, err error)) WatchOption {
 func (c *Client) WatchWithOptions(ctx context.Context, prefix, since string, options ...WatchOption) func(yield func(Update, error) bool) {
 	return func(yield func(Update, error) bool) {
 		f := c.newFeed("prefix", prefix, c.newContact(prefix, options).record)
-		defer f.close()
 		if err := watch(ctx, f, prefix, since, yield); err != nil {
 			yield(Update{}, err)
 		}

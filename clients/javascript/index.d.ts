@@ -1,6 +1,9 @@
 // This is the client for Gavel's locks, leader election and configuration. All times are in milliseconds.
 
-/** Talks to one cluster. One client per process or page is enough. A retried write is applied at most once. */
+/**
+ * Talks to one cluster. One client per process or page is enough. A retried write is applied at most once.
+ * An async callback is awaited before its next call, and its failure is a warning. A generator is a TypeError.
+ */
 export class Gavel {
     /** Creates a client. It connects at the first call. */
     constructor(options?: ClientOptions);
@@ -8,16 +11,21 @@ export class Gavel {
     /**
      * Acquires one lock, or several atomically, runs the block and releases them.
      * Rejects with the block's error if it throws, or with LockLost if the lock was lost while it ran.
+     * A loss aborts `lock.signal`, and ends the process if the block does not end in time: see `onLost`.
+     * Locks are not reentrant: acquiring one within its own block, or under its `gavel lock`, fails with `deadlock`,
+     * unless it is shared or a semaphore and can be granted at once.
+     * If this process is killed by a signal, its subprocesses run on without the lock; run the program under
+     * `gavel lock` to prevent that.
      */
     lock<T>(names: string | readonly string[], block: Block<T>): Promise<T>;
     lock<T>(names: string | readonly string[], options: LockOptions, block: Block<T>): Promise<T>;
-    /** Acquires a lock without a block. The caller must call release(). */
+    /** Acquires a lock without a block. The caller must call release(), and stop its work when `signal` aborts. */
     acquire(names: string | readonly string[], options?: LockOptions): Promise<Lock>;
     /** Lists the holders and waiters of a lock. */
     inspectLock(name: string, options?: Cancellable): Promise<LockInfo>;
     /**
      * Waits to be elected leader and runs the block. The key `name` holds `value` for the leader's term.
-     * An ordinary key with that name is overwritten, with a warning.
+     * It fails with `key-not-ephemeral` if that is an ordinary key. A loss works as in lock().
      */
     lead<T>(name: string, value: unknown, block: Term<T>): Promise<T>;
     lead<T>(name: string, value: unknown, options: LeadOptions, block: Term<T>): Promise<T>;
@@ -28,30 +36,34 @@ export class Gavel {
     /** Opens a session for ephemeral keys, or for many locks to share. */
     session(options?: NamedSessionOptions): Promise<Session>;
     /**
-     * Creates an ephemeral key, and creates it again whenever its session is lost. Values are as in put().
+     * Creates an ephemeral key, and creates it again whenever it is missing. Values are as in put().
+     * It takes the key from an earlier registration, but fails with `key-not-ephemeral` for an ordinary key.
      * A registration keeps Node.js running only while it is creating its key.
      */
     register(key: string, value: unknown, options?: RegisterOptions): Promise<Registration>;
 
     /** Reads a key. Resolves to null if it does not exist. */
     get(key: string, options?: Cancellable): Promise<Entry | null>;
-    /** Stores a value and resolves to the revision. Values other than bytes and strings are encoded as JSON. */
+    /** Stores a value and resolves to the revision. Values other than bytes and strings are encoded as JSON.
+     * Without `contentType`, an existing key keeps its content type, and the value must be valid for it. */
     put(key: string, value: unknown, options?: PutOptions): Promise<number>;
     /** Deletes a key. Resolves to false if it did not exist. */
     delete(key: string, options?: DeleteOptions): Promise<boolean>;
     /** Yields all keys with the prefix, at a single revision. They are fetched in pages. */
-    entries(prefix?: string, options?: Cancellable): AsyncGenerator<Entry, void, void>;
+    entries(prefix: string, options?: Cancellable): AsyncGenerator<Entry, void, void>;
+    entries(): AsyncGenerator<Entry, void, void>;
     /** Runs a transaction. Conditions and operations are as in the HTTP API, and values as in put(). */
     transact(conditions: readonly Condition[], then: readonly Operation[], otherwise?: readonly Operation[],
              options?: WriteOptions): Promise<Outcome>;
     /** Lists the retained changes of a key, newest first. Each JSON value takes one more request. */
     history(key: string, options?: HistoryOptions): Promise<KeyChange[]>;
     /** Yields a reset and a snapshot, then each change exactly once, reconnecting as needed. */
-    watch(prefix?: string, options?: WatchOptions): AsyncGenerator<Reset | Revision, void, void>;
+    watch(prefix: string, options?: WatchOptions): AsyncGenerator<Reset | Revision, void, void>;
+    watch(): AsyncGenerator<Reset | Revision, void, void>;
     /**
      * Loads all keys with the prefix, and keeps them up to date in memory.
      * Without a valid `file`, it rejects with Unavailable after `timeout`, or at once with a cause such as `forbidden`,
-     * `bad-file` or `partial-rights`.
+     * `bad-file` or `partial-rights`. It always rejects an invalid prefix.
      */
     cache(prefix: string, options?: CacheOptions): Promise<Cache>;
 
@@ -69,7 +81,7 @@ export interface Lock {
     readonly session: Session;
     /** Whether the lock has been lost. A lost lock stays lost. */
     readonly lost: boolean;
-    /** This signal is aborted with a LockLost when the lock is lost. */
+    /** This signal is aborted with a LockLost when the lock is lost. If it was asked to stop, the message says by whom and why. */
     readonly signal: AbortSignal;
     /**
      * Throws LockLost unless the lock is certainly still held. It sends no request, so it is cheap.
@@ -101,17 +113,24 @@ export interface Session {
     readonly signal: AbortSignal;
     /** Throws LockLost if the session is lost or closed. It sends no request. */
     check(): void;
-    /** Releases its locks and deletes its ephemeral keys. Resolves to false if it was already gone; never rejects. */
+    /**
+     * Releases its locks and deletes its ephemeral keys. Resolves to false if it was already gone; never rejects.
+     * If blocks run in the session, it aborts their signals and resolves at once. The session is then closed when the
+     * last of them has ended.
+     */
     close(): Promise<boolean>;
 }
 
-/** An ephemeral key that comes back after its session is lost. It does not undo another client's put or delete. */
+/** An ephemeral key that comes back whenever it is missing. If another client overwrites it, it waits until that key is gone. */
 export interface Registration {
-    /** Whether the key has been created in a session that is not lost. */
+    /** Whether the key exists and belongs to this registration, whose session is not lost. */
     readonly registered: boolean;
-    /** Replaces the value. While `registered` is false, it only sets the value with which the key is created again. */
+    /**
+     * Replaces the value. While `registered` is false, it only sets the value with which the key is created again.
+     * After Unavailable, the registration keeps trying to put the new value.
+     */
     update(value: unknown, options?: Cancellable): Promise<void>;
-    /** Deletes the key by closing its session. It never rejects. */
+    /** Closes its session, which deletes the key unless another client has overwritten it. It never rejects. */
     close(): Promise<void>;
 }
 
@@ -126,7 +145,7 @@ export interface Cache {
     readonly state: CacheState;
     /** Why the cache is stale, if that is known. */
     readonly error: Error | null;
-    /** Returns the entry for a full key, or null. Do not modify the bytes of its value. */
+    /** Returns the entry for a full key, or null. It is a copy, like every entry that a cache provides. */
     get(key: string): Entry | null;
     /** Returns a view that later changes do not affect. Use it to read several keys across an `await`. */
     snapshot(): Snapshot;
@@ -286,10 +305,20 @@ export type Block<T> = (lock: Lock) => T | PromiseLike<T>;
 /** The work that runs while the program is the leader. */
 export type Term<T> = (leadership: Leadership) => T | PromiseLike<T>;
 
-/** In Node.js, omitted options default to the environment variables named below. */
+/** In Node.js, omitted options default to the environment variables named below. An empty variable or credential is a TypeError. */
 export interface ClientOptions {
     /** The default is GAVEL_ENDPOINTS, or in a browser the origin of the page. */
     endpoints?: string | readonly string[];
+    /**
+     * Whether the client falls back to the addresses that the cluster advertises, when an endpoint fails.
+     * The default is GAVEL_DISCOVER, or else true.
+     */
+    discover?: boolean;
+    /**
+     * The fingerprint of the only cluster that the client uses. A member of another cluster counts as unreachable, with
+     * the code `wrong-cluster`. The default is GAVEL_CLUSTER_FINGERPRINT, or else that of the first response.
+     */
+    clusterFingerprint?: string;
     /** An access token requires an https://, unix: or loopback endpoint. */
     token?: string;
     /**
@@ -302,7 +331,7 @@ export interface ClientOptions {
      * The default is GAVEL_JWT_FILE.
      */
     jwtFile?: string;
-    /** The file with the trusted CAs. The default is GAVEL_CA. A revocation list in it is ignored, with a warning. */
+    /** The file with the trusted CAs. The default is GAVEL_CA. Revocation lists in it apply to new connections. */
     ca?: string;
     /** The file with the client certificate. The default is GAVEL_CERT. */
     cert?: string;
@@ -342,22 +371,26 @@ export interface NamedSessionOptions extends SessionOptions {
     /** The default is the client's `sessionName`. */
     name?: string;
     /** Is called when the session is lost. "exit" works as for a lock, unless the session is closed in time. */
-    onLost?: 'exit' | ((loss: LockLost) => void);
+    onLost?: 'exit' | 'continue' | ((loss: LockLost) => void);
 }
 
 /** The options of lead(). */
 export interface LeadOptions extends SessionOptions {
-    /** Limits the wait for the lock. 0 tries once without queueing. */
+    /** Limits the wait for the lock, also during an outage. 0 tries once without queueing. */
     timeout?: number;
     /** Is shown with the holder or waiter. */
     metadata?: Record<string, unknown>;
     /** Limits the hold time, after which the lock is treated as lost and expires. */
     holdAtMost?: number;
     /**
-     * Is called when the lock is lost. "exit" exits Node.js unless the lock is released in time: with code 122, or
-     * SIGKILL if it is blocked. On Linux it first kills the descendants of the process.
+     * With "exit", the default of a block, the process exits with code 122 unless the lost lock is released before it
+     * can pass on. This also works in a worker thread and while the event loop is blocked; a process that is stuck
+     * in native code gets SIGKILL. On Linux, its descendants are killed first. If the block ends in time, the
+     * subprocesses that it has started and their descendants are killed before the lost lock is released.
+     * With a function, which is called at the loss, or with "continue", the program must stop the work itself.
+     * A page cannot exit, so its blocks require one of these two. The default of acquire() only logs the loss.
      */
-    onLost?: 'exit' | ((loss: LockLost) => void);
+    onLost?: 'exit' | 'continue' | ((loss: LockLost) => void);
 }
 
 /** The options of lock() and acquire(). */
@@ -374,13 +407,13 @@ export interface LockOptions extends LeadOptions {
 export interface RegisterOptions extends Cancellable {
     /** Sets how long the key outlives the last keep-alive. The default is that of a session. */
     ttl?: number;
-    /** Gets true each time the key is created, also the first time, and false when its session is lost. */
+    /** Gets true each time the key is created, also the first time, and false when it is gone or taken, or its session is lost. */
     onState?: (registered: boolean) => void;
 }
 
-/** The options of every write. */
+/** The options of every write. An explicit undefined as `guard`, `ifRevision` or `session` is a TypeError. */
 export interface WriteOptions extends Cancellable {
-    /** The write is applied only while this lock is held. A put to the key of its election works like proclaim(). */
+    /** The write is applied only while all locks of this hold are held; below format level 9, the cluster checks only the first. A put to the key of its election works like proclaim(). */
     guard?: Lock;
     /** One line of text for the key history. The default is the client's `author`. */
     author?: string;
@@ -392,7 +425,7 @@ export interface WriteOptions extends Cancellable {
 export interface PutOptions extends WriteOptions {
     /**
      * The write rejects with Conflict unless the key is at this revision. 0 means that it must not exist.
-     * An explicit undefined makes the write unconditional, and gives a warning: write `entry?.revision ?? 0`.
+     * For a key that may be missing, write `entry?.revision ?? 0`.
      */
     ifRevision?: number;
     /** The key is deleted when this session expires or is closed. */
@@ -427,18 +460,20 @@ export interface WatchOptions extends ObserveOptions {
     since?: string;
 }
 
-/** The options of cache(). The cache does not await a callback, and reports its failure as a warning. */
+/** The options of cache(). */
 export interface CacheOptions extends Cancellable {
     /**
      * Gets the changes of each revision, in order, after they are visible. After a reload it gets the difference in
-     * one call. It is not called for the initial contents.
+     * one call. It is not called for the initial contents. The cache can be ahead of an async callback, by about
+     * 1,000 calls at most, and then becomes stale.
      */
     onChange?: (changes: Change[], revision: number) => void;
     /** Gets each change of the state after the cache has opened. */
     onState?: (state: CacheState) => void;
     /**
      * A file in which the contents are saved, for Node.js only. If it is valid and the cluster does not provide the
-     * keys within 2 s, the cache starts from the file, and is stale.
+     * keys within 2 s, the cache starts from the file, and is stale. A file that is neither empty nor a cache of this
+     * prefix gives the error `bad-file`.
      */
     file?: string;
     /** Limits the wait for the first load. The default is 15 s. */

@@ -2,7 +2,8 @@
 
 import {existsSync, readFileSync, writeFileSync} from 'node:fs';
 
-import ts from '../../tests/lint/node_modules/typescript/lib/typescript.js';
+import {API} from '../../tests/lint/node_modules/typescript/dist/api/sync/api.js';
+import * as ts from '../../tests/lint/node_modules/typescript/dist/ast/index.js';
 
 const PAGE = 'docs/reference/javascript.md';
 const MODULES = [['gavel-client', 'index.d.ts'], ['gavel-client/testing', 'testing.d.ts']];
@@ -19,9 +20,12 @@ function fail(message, code = 1) {
     process.exit(code);
 }
 
+/** @param {ts.Node & {name?: ts.Node}} node */
+const nameOf = (node) => node.name?.getText();
+
 /** @param {ts.Node} node @param {string} name */
 function commentOf(node, name) {
-    const comment = ts.getTextOfJSDocComment(ts.getJSDocCommentsAndTags(node).at(-1)?.comment);
+    const comment = ts.getTextOfJSDocComment(node.jsDoc?.at(-1)?.comment);
     return comment?.replace(/\s*\n\s*/g, ' ') ?? fail(`${name} has no doc comment`);
 }
 
@@ -37,11 +41,11 @@ function membersOf(type) {
     /** @type {Map<string, ts.Node[]>} The overloads of a method share the comment of the first. */
     const methods = new Map();
     for (const member of type.members) {
-        const name = member.name?.getText() ?? 'constructor';
-        if (ts.isPropertySignature(member) || ts.isPropertyDeclaration(member)) {
+        const name = nameOf(member) ?? 'constructor';
+        if (ts.isPropertySignatureDeclaration(member) || ts.isPropertyDeclaration(member)) {
             // Markdown does not end a cell inside a code span, but it would show the backslash of an escape there.
             const kind = member.type?.getText().replace(/[<>|]/g, (sign) => `&#${sign.charCodeAt(0)};`);
-            rows.push(`| \`${name}${member.questionToken ? '?' : ''}\` | <code>${kind}</code> | ${commentOf(member, `${owner}.${name}`)} |`);
+            rows.push(`| \`${name}${member.postfixToken ? '?' : ''}\` | <code>${kind}</code> | ${commentOf(member, `${owner}.${name}`)} |`);
         } else {
             methods.set(name, [...methods.get(name) ?? [], member]);
         }
@@ -54,7 +58,7 @@ function membersOf(type) {
 /** @param {ts.Statement} statement @returns {string[]} */
 function sectionOf(statement) {
     if (ts.isImportDeclaration(statement)) return [];
-    const name = /** @type {ts.DeclarationStatement} */ (statement).name?.text ?? fail(`cannot describe ${statement.getText()}`);
+    const name = nameOf(statement) ?? fail(`cannot describe ${statement.getText()}`);
     const comment = commentOf(statement, name);
     if (!ts.isClassDeclaration(statement) && !ts.isInterfaceDeclaration(statement)) return [`### ${name}`, codeOf([statement]), comment];
     const base = statement.heritageClauses?.[0].types[0].getText();
@@ -64,10 +68,12 @@ function sectionOf(statement) {
 
 const flags = process.argv.slice(2).join(' ');
 if (!['', '--check'].includes(flags)) fail('usage: clients/javascript/reference [--check]', 2);
+const compiler = new API();
 const sections = MODULES.flatMap(([module, file]) => {
-    const source = ts.createSourceFile(file, readFileSync(new URL(file, import.meta.url), 'utf8'), ts.ScriptTarget.Latest, true);
-    return [`## ${module}`, ...source.statements.flatMap(sectionOf)];
+    using parsed = compiler.createSourceFile(file, readFileSync(new URL(file, import.meta.url), 'utf8'));
+    return [`## ${module}`, ...[...parsed.sourceFile.statements].flatMap(sectionOf)];
 });
+compiler.close();
 const text = `${[HEAD, ...sections].join('\n\n')}\n`, page = new URL(`../../${PAGE}`, import.meta.url);
 if (!flags) writeFileSync(page, text);
 else if (!existsSync(page) || readFileSync(page, 'utf8') !== text) fail(`${PAGE} is outdated; run this command without --check`);

@@ -72,19 +72,19 @@ void LeaderDuties::finalise_upgrade() {
     const auto raise = upgrade_.due(context_.globals());
     if (!raise || !may_propose(upgraded_at_, repeat_duty_ms)) return;
     upgraded_at_ = context_.now;
-    // This is the only command beyond the state's level. Every member has marked its directory.
-    proposals_.add_own(*raise, raise->level);
+    proposals_.add_own(*raise);
 }
 
-// Only commands move the age clock, so an idle cluster needs an empty one when a token or a large
-// table of idempotency keys is due to expire. It also gets one at intervals before that, because a
-// change of leaders loses the time since the last command.
+// Only commands move the age clock, so an idle cluster needs an empty one when a token, a large
+// table of idempotency keys or the pause of locks is due to expire. It also gets one at intervals
+// before that, because a change of leaders loses the time since the last command.
 void LeaderDuties::advance_age_clock() {
     constexpr statemachine::DurationMs token_interval_ms = 60'000;
     constexpr statemachine::DurationMs key_interval_ms = 5'000;
+    constexpr statemachine::DurationMs pause_interval_ms = 1'000;
     constexpr std::uint64_t repeat_ms = 100;
     const auto& globals = context_.globals();
-    if (globals.level < statemachine::access_level) return;  // The command does not exist yet.
+    if (globals.level < statemachine::oldest_served_level) return;  // The upgrade comes first.
     if (!may_propose(aged_at_, repeat_ms)) return;
     const statemachine::Reading now = context_.term.reading(context_.now);
     const bool is_counting = now.ballot == globals.reading.ballot && globals.reading.at != 0;
@@ -93,7 +93,9 @@ void LeaderDuties::advance_age_clock() {
         return expiry && (!is_counting || now.at - globals.reading.at >=
                                               std::min(*expiry - globals.elapsed, interval));
     };
-    if (!is_due(context_.machine.access()->next_expiry, token_interval_ms) &&
+    const bool is_paused = globals.locks_paused_until != 0;
+    if (!(is_paused && is_due(globals.locks_paused_until, pause_interval_ms)) &&
+        !is_due(context_.machine.access()->next_expiry, token_interval_ms) &&
         !is_due(context_.machine.next_key_expiry(), key_interval_ms)) {
         return;
     }

@@ -19,9 +19,8 @@ public:
         began_at_ = now;
     }
     void on_start_proposed() { needs_new_start_ = false; }
-    void establish(statemachine::TimeMs logged_time, paxos::Tick now) {
+    void establish(paxos::Tick now) {
         is_established_ = true;
-        time_at_start_ = logged_time;
         established_at_ = now;
     }
     // Another leader's start was executed after this one's. That leader may have renewed sessions
@@ -41,7 +40,6 @@ public:
     bool needs_new_start() const { return needs_new_start_; }
     paxos::Tick began_at() const { return began_at_; }
     paxos::Tick established_at() const { return established_at_; }
-    statemachine::TimeMs time_at_start() const { return time_at_start_; }
 
     // Returns the leader's monotonic clock, by which the state ages. Call it only during a term.
     statemachine::Reading reading(paxos::Tick now) const {
@@ -55,7 +53,6 @@ private:
     bool needs_new_start_ = false;
     paxos::Tick began_at_{};
     paxos::Tick established_at_{};
-    statemachine::TimeMs time_at_start_{};
 };
 
 }  // namespace gavel::core

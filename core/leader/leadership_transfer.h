@@ -7,7 +7,7 @@
 
 #include "core/context.h"
 #include "core/membership/peer_health.h"
-#include "core/requests/expiry.h"
+#include "core/request_types.h"
 #include "core/turn.h"
 
 namespace gavel::core {

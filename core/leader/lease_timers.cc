@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "core/requests/lock_waits.h"
 #include "statemachine/rows/rows.h"
+#include "statemachine/rules/rules.h"
 
 namespace gavel::core {
 
@@ -100,10 +100,7 @@ DurationMs LeaseTimers::delay_of_expired(const statemachine::Lock& lock,
     DurationMs longest = 0;
     for (const auto& event : applied.events) {
         const auto* gone = std::get_if<LockEvent>(&event.body);
-        if (gone == nullptr || gone->change != LockEvent::Change::expired ||
-            gone->lock != lock.name) {
-            continue;
-        }
+        if (gone == nullptr || gone->lock != lock.name) continue;
         const auto delay = lock_delays_.find(gone->session);
         if (delay != lock_delays_.end()) longest = std::max(longest, delay->second);
     }

@@ -47,14 +47,10 @@ void Proposals::add_forwarded(paxos::MemberId from, Bytes entry) {
 }
 
 void Proposals::add_own(statemachine::Command command) {
-    add_own(std::move(command), context_.globals().level);
-}
-
-void Proposals::add_own(statemachine::Command command, statemachine::FormatLevel level) {
-    const auto entry = proto::encode_at(level, {.command = std::move(command)});
-    invariant(entry && proto::decode_entry(*entry), "a leader's own command can be read");
-    queue_bytes_ += entry->size();
-    queue_.emplace_back(*entry);
+    const std::string entry = proto::encode(statemachine::Entry{.command = std::move(command)});
+    invariant(proto::decode_entry(entry).has_value(), "a leader's own command can be read");
+    queue_bytes_ += entry.size();
+    queue_.emplace_back(entry);
 }
 
 std::size_t Proposals::own_capacity() const {
@@ -80,9 +76,7 @@ paxos::Value Proposals::leader_start() const {
                                     .stamp = stamp(),
                                     .command = statemachine::LeaderStart{context_.self().number},
                                     .reading = reading()};
-    const auto bytes = proto::encode_at(context_.globals().level, entry);
-    invariant(bytes.has_value(), "a leader's start needs no newer level");
-    return {Bytes(*bytes)};
+    return {Bytes(proto::encode(entry))};
 }
 
 void Proposals::clear() {
@@ -107,17 +101,11 @@ bool Proposals::lacks_latest_date() const {
 
 statemachine::TimeMs Proposals::stamp() const {
     const auto& globals = context_.globals();
-    const LeaderTerm& term = context_.term;
     if (lacks_latest_date()) return 0;
-    if (!statemachine::level_1::applies(globals.level)) {
-        return clock_.is_agreed() ? clock_.time() : 0;
-    }
-    // An upgrade may be executed first, and an earlier stamp would then set the date back.
-    if (!term.is_established()) return std::max(clock_.time(), globals.time);
-    // An earlier leader may have put the logged time ahead. Nothing ages while that time stands
-    // still, so it advances at half speed until the clocks have caught up.
-    const auto half = static_cast<statemachine::TimeMs>((context_.now - term.established_at()) / 2);
-    return std::max(clock_.time(), term.time_at_start() + half);
+    // The first command dates a new cluster. And if the upgrade is executed before this command, an
+    // earlier stamp would set the date back.
+    if (statemachine::level_1::applies(globals.level)) return std::max(clock_.time(), globals.time);
+    return clock_.is_agreed() ? clock_.time() : 0;
 }
 
 std::optional<statemachine::Reading> Proposals::reading() const {

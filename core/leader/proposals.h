@@ -27,7 +27,6 @@ public:
     // is lost, because the next leader has its own timers. Check own_capacity() first: such
     // commands have a bounded reserve that clients cannot fill.
     void add_own(statemachine::Command command);
-    void add_own(statemachine::Command command, statemachine::FormatLevel level);
     std::size_t own_capacity() const;
 
     // Returns the next value to propose, if one may be proposed now.

@@ -27,7 +27,9 @@ std::optional<proto::Refusal> admit(const proto::Hello& hello, const Globals& gl
     }
     // A number that was not given out yet, as far as this member knows: it is heard, for this
     // member may be the one that is behind, but what it is known by is for the state to say.
-    if (hello.member >= globals.next_member) return std::nullopt;
+    // A crash can undo the state that knew a number, but not the record of that member's starts.
+    if (hello.member >= globals.next_member && !others.known().contains(hello.member))
+        return std::nullopt;
     return others.admit(hello, recorded_incarnation(globals, hello.member));
 }
 

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "base/invariant.h"
-#include "proto/levels.h"
 
 namespace gavel::core {
 namespace {
@@ -17,6 +16,8 @@ constexpr Revision base_step = 1'000;
 // The clock gives these from April 2025 on, for three centuries. Clients read nine times as much.
 constexpr Revision base_min = 1'000'000'000'000;
 constexpr Revision base_max = 1'000'000'000'000'000;
+// Versions up to 0.3.0 began a recovered cluster at most this far ahead of the clock.
+constexpr Revision base_lead = 2'000'000'000'000;
 
 bool is_base(Revision slot) {
     return slot >= base_min && slot <= base_max && slot % base_step == 0;
@@ -27,7 +28,8 @@ bool is_base(Revision slot) {
 Revision base_at(statemachine::TimeMs wall, std::uint64_t random) {
     const auto steps =
         static_cast<std::uint64_t>(std::max(wall, first_of_2025) - first_of_2025) / base_step_ms;
-    if (steps >= base_min / base_step && steps <= base_max / base_step) return steps * base_step;
+    if (steps >= base_min / base_step && steps <= (base_max - base_lead) / base_step)
+        return steps * base_step + base_lead;
     return base_min + random % (base_min / base_step) * base_step;
 }
 
@@ -59,14 +61,7 @@ void Bootstrap::on_base(paxos::MemberId from, const proto::BootstrapBase& messag
             announced_mark_ = std::max(announced_mark_, message.marked);
     } else if (from.number <= initial_members_) {
         proposals_[from] = message.base;
-        supported_[from] = proto::newest_level_in(message.version);
     }
-}
-
-void Bootstrap::on_report(const proto::MemberReport& report) {
-    // Its sender began at 0, or a quorum has chosen something beyond the base. Each quorum then has
-    // a member that knows the base, so nothing can be chosen below it.
-    if (!is_base(report.applied)) decided_ = 0;
 }
 
 std::optional<Revision> Bootstrap::base() const {
@@ -82,10 +77,7 @@ std::optional<Revision> Bootstrap::base() const {
 statemachine::FormatLevel Bootstrap::level_to_mark() const {
     // Only a proposal of every member proves that the cluster is new. A member that is told the
     // base may have been away for years, and must not finalise an upgrade for the operator.
-    if (decided_) return announced_mark_;
-    statemachine::FormatLevel level = statemachine::newest_level;
-    for (const auto& [member, supported] : supported_) level = std::min(level, supported);
-    return level;
+    return decided_ ? announced_mark_ : statemachine::newest_level;
 }
 
 }  // namespace gavel::core

@@ -28,7 +28,7 @@ proto::BootstrapBase decided_base(const statemachine::Globals& globals);
 // A founder that has met all others and does not vote yet. It repeats its wish until it knows the
 // base. Member 1 alone decides, once it has the wishes of all, and tells nobody before the base is
 // on its disk. It cannot decide twice: whoever wished has met it, and would refuse another
-// directory. A founder of the release at 705a2b5 never wishes, and the others begin at 0 with it.
+// directory.
 class Bootstrap {
 public:
     // A wish of 0 has its way.
@@ -36,20 +36,16 @@ public:
 
     proto::BootstrapBase wish() const { return {.base = proposals_.at(self_)}; }
     void on_base(paxos::MemberId from, const proto::BootstrapBase& message);
-    void on_report(const proto::MemberReport& report);
     std::optional<statemachine::Revision> base() const;
     // Returns the level with which to mark the directory before the first state is written, once
-    // base() has a value. This begins the new cluster's upgrade (format_upgrade.h) early enough
-    // that its state never needs a migration. The first state itself always has level 1, so members
-    // that differ in their marks still start from the same state.
+    // base() has a value. The first state itself always has level 1, and the first leader raises it
+    // to its own mark (format_upgrade.h).
     statemachine::FormatLevel level_to_mark() const;
 
 private:
     paxos::MemberId self_;
     std::size_t initial_members_;
     std::map<paxos::MemberId, statemachine::Revision> proposals_;
-    // This holds the newest level of each peer that has proposed.
-    std::map<paxos::MemberId, statemachine::FormatLevel> supported_;
     std::optional<statemachine::Revision> decided_{};
     statemachine::FormatLevel announced_mark_ = statemachine::first_level;
 };

@@ -1,29 +1,55 @@
 #include "core/membership/format_upgrade.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "core/membership/roster.h"
 
 namespace gavel::core {
+namespace {
+
+std::optional<Obstacle> obstacle_at(const MemberView& view, bool is_reachable) {
+    const auto id = view.member.id;
+    const std::string member_name = "member " + std::to_string(id) + " (" + view.member.name + ')';
+    if (!is_reachable || view.newest_level == 0) {
+        return Obstacle{
+            .code = "not-in-touch",
+            .detail = member_name + " is unreachable",
+            .remedy =
+                "start it with the new version of gaveld, or remove it with: gavel member rm " +
+                std::to_string(id),
+            .member = id,
+            .may_pass = true};
+    }
+    if (view.newest_level < statemachine::newest_level) {
+        return Obstacle{.code = "old-program",
+                        .detail = member_name + " supports only format levels up to " +
+                                  std::to_string(view.newest_level),
+                        .remedy = "restart it with the new version of gaveld",
+                        .member = id};
+    }
+    if (!view.stands_still) return std::nullopt;
+    return Obstacle{.code = "cannot-write",
+                    .detail = member_name + " cannot write to its disk",
+                    .remedy = "free up disk space on its volume",
+                    .member = id};
+}
+
+}  // namespace
 
 using paxos::MemberId;
 using paxos::Tick;
 using statemachine::FormatLevel;
 using statemachine::Globals;
 
-FormatUpgrade::FormatUpgrade(const Config& config, Tick now)
+FormatUpgrade::FormatUpgrade(const Config& config)
     : self_(config.self),
-      wanted_(config.marked),
-      members_{{config.self, {config.newest, config.marked}}} {
-    if (!config.is_fresh) return;
-    bootstrap_until_ = now + bootstrap_ms;
-    bootstrap_level_ = config.marked;  // The bootstrap may have begun the upgrade already.
-}
+      served_from_(std::min(statemachine::oldest_served_level, config.newest)),
+      automatic_(std::max(served_from_, config.marked)),
+      wanted_(automatic_),
+      members_{{config.self, {config.newest, config.marked}}} {}
 
-void FormatUpgrade::on_report(MemberId from, FormatLevel newest, bool at_the_beginning) {
-    members_[from].newest = newest;
-    saw_the_beginning_ = saw_the_beginning_ || at_the_beginning;
-}
+void FormatUpgrade::on_report(MemberId from, FormatLevel newest) { members_[from].newest = newest; }
 
 void FormatUpgrade::on_marked(MemberId member, FormatLevel level) {
     FormatLevel& marked = members_[member].marked;
@@ -36,8 +62,6 @@ void FormatUpgrade::tick(Tick now, const Globals& globals) {
     std::erase_if(members_, [&](const auto& one) {
         return one.first != self_ && is_gone(globals, one.first.number);
     });
-    if (!led_since_ && globals.leader_start != 0) led_since_ = now;
-    upgrade_if_new_cluster(now, globals);
     wanted_ = std::max(wanted_, globals.level);
     for (const auto& [member, levels] : members_) {
         if (levels.marked <= newest_of(self_) && is_member(globals, member.number)) {
@@ -53,25 +77,8 @@ void FormatUpgrade::tick(Tick now, const Globals& globals) {
     }
 }
 
-// A new cluster has nothing to go back to. But a founder may be fresh only because it was away ever
-// since: then it finds no other one at the beginning.
-void FormatUpgrade::upgrade_if_new_cluster(Tick now, const Globals& globals) {
-    if (!bootstrap_until_) return;
-    const auto& epoch = globals.epochs.back();
-    const bool is_bootstrapping =
-        now < *bootstrap_until_ && is_member(globals, self_.number) && epoch.number == 1;
-    const FormatLevel known = known_by_all(globals);
-    if (is_bootstrapping && known == 0) return;
-    bootstrap_until_.reset();
-    if (is_bootstrapping && (saw_the_beginning_ || epoch.members.size() == 1)) {
-        bootstrap_level_ = known;
-        wanted_ = std::max(wanted_, known);
-    }
-}
-
-bool FormatUpgrade::is_awaited(Tick now, const Globals& globals) const {
-    if (led_since_ && now - *led_since_ >= awaited_ms) return false;
-    return globals.level < (bootstrap_until_ ? newest_of(self_) : bootstrap_level_);
+bool FormatUpgrade::is_awaited(const Globals& globals) const {
+    return globals.level < served_from_;
 }
 
 FormatLevel FormatUpgrade::newest_of(MemberId member) const {
@@ -92,13 +99,6 @@ FormatLevel FormatUpgrade::known_by_all(const Globals& globals) const {
     return known;
 }
 
-bool FormatUpgrade::knows_of_an_old_program() const {
-    return newest_of(self_) > statemachine::first_level &&
-           std::ranges::any_of(members_, [](const auto& one) {
-               return one.second.newest == statemachine::first_level;
-           });
-}
-
 std::vector<statemachine::MemberNumber> FormatUpgrade::marked_too(const Globals& globals) const {
     const FormatLevel own = marked_by(self_);
     if (own <= globals.level) return {};
@@ -111,12 +111,14 @@ std::vector<statemachine::MemberNumber> FormatUpgrade::marked_too(const Globals&
 
 std::optional<statemachine::RaiseLevel> FormatUpgrade::due(const Globals& globals) const {
     if (globals.epochs.size() > 1) return std::nullopt;
+    const std::uint64_t epoch = globals.epochs.front().number;
+    if (is_awaited(globals)) return statemachine::RaiseLevel{automatic_, epoch};
     FormatLevel marked = marked_by(self_);
     for (const auto& member : globals.epochs.front().members) {
         marked = std::min(marked, marked_by({member.id}));
     }
     if (marked <= globals.level) return std::nullopt;
-    return statemachine::RaiseLevel{marked, globals.epochs.front().number};
+    return statemachine::RaiseLevel{marked, epoch};
 }
 
 std::optional<Alarm> FormatUpgrade::alarm(Tick now, const Globals& globals) const {
@@ -127,6 +129,23 @@ std::optional<Alarm> FormatUpgrade::alarm(Tick now, const Globals& globals) cons
     const FormatLevel known = known_by_all(globals);
     if (known <= globals.level) return std::nullopt;
     return make_alarm(AlarmCode::upgrade_available, {{"level", known}});
+}
+
+std::vector<Obstacle> obstacles_to_upgrade(const Status& status, std::chrono::milliseconds within) {
+    std::vector<Obstacle> obstacles;
+    for (const MemberView& view : status.members) {
+        const bool is_reachable =
+            view.member.id == status.member_id || (view.last_report && *view.last_report < within);
+        if (auto obstacle = obstacle_at(view, is_reachable))
+            obstacles.push_back(*std::move(obstacle));
+    }
+    if (status.epochs.size() > 1) {
+        obstacles.push_back({.code = "members-change",
+                             .detail = "a membership change has not taken effect yet",
+                             .remedy = "wait for it, and check progress with: gavel member ls",
+                             .may_pass = true});
+    }
+    return obstacles;
 }
 
 }  // namespace gavel::core

@@ -1,27 +1,32 @@
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "alarms/alarm.h"
+#include "core/status.h"
 #include "paxos/types.h"
 #include "statemachine/commands.h"
 #include "statemachine/state.h"
 
 namespace gavel::core {
 
-// The way to a newer format level (docs/storage.md), as one member goes it. One member marks its
-// directory, whoever hears of a mark does the same, and the leader proposes the rise when all have.
-// The marks are all that is remembered, so a rise that was interrupted goes on by itself. Pure.
+// Tracks this member's part in raising the format level (docs/storage.md). Pure.
+//
+// Below the oldest served level, the leader proposes the upgrade at once, and an ordinary quorum
+// decides it. Waiting for all members would leave a cluster that has lost one without service.
+//
+// From there on, an operator begins the upgrade. One member marks its directory, each member that
+// learns of a mark does the same, and the leader proposes the upgrade when all have. Only the marks
+// are remembered, so an interrupted upgrade continues by itself.
 class FormatUpgrade {
 public:
     using FormatLevel = statemachine::FormatLevel;
 
-    // A founder that has not heard all others by then leaves the rise to an operator.
-    static constexpr std::uint64_t bootstrap_ms = 10'000;
-    // So long after the first leader's start, a founder waits for the rise.
-    static constexpr std::uint64_t awaited_ms = 500;
     // A rise that goes well raises no alarm on its way.
     static constexpr std::uint64_t alarm_after_ms = 3'000;
 
@@ -29,12 +34,10 @@ public:
         paxos::MemberId self{};
         FormatLevel newest{};  // That this program knows.
         FormatLevel marked{};
-        bool is_fresh{};  // Neither its log nor its state has a command.
     };
-    FormatUpgrade(const Config& config, paxos::Tick now);
+    explicit FormatUpgrade(const Config& config);
 
-    // `at_the_beginning`: it has executed nothing.
-    void on_report(paxos::MemberId from, FormatLevel newest, bool at_the_beginning);
+    void on_report(paxos::MemberId from, FormatLevel newest);
     // Durably; this member's own, too.
     void on_marked(paxos::MemberId member, FormatLevel level);
     // An operator has asked, and nothing stood in the way.
@@ -46,14 +49,10 @@ public:
     // 0: the member was not heard from.
     FormatLevel newest_of(paxos::MemberId member) const;
     FormatLevel marked_by(paxos::MemberId member) const;
-    // The newest level that all members know; 0: one was not heard from.
-    FormatLevel known_by_all(const statemachine::Globals& globals) const;
-    // Another member knows only the first level, and this one knows more.
-    bool knows_of_an_old_program() const;
     // The others that have this member's mark, until the rise is done.
     std::vector<statemachine::MemberNumber> marked_too(const statemachine::Globals& globals) const;
-    // The cluster is new, and about to rise: its first users should find the new level.
-    bool is_awaited(paxos::Tick now, const statemachine::Globals& globals) const;
+    // The state's level serves no clients.
+    bool is_awaited(const statemachine::Globals& globals) const;
     // What a leader is to propose.
     std::optional<statemachine::RaiseLevel> due(const statemachine::Globals& globals) const;
     std::optional<Alarm> alarm(paxos::Tick now, const statemachine::Globals& globals) const;
@@ -63,16 +62,30 @@ private:
         FormatLevel newest{};
         FormatLevel marked{};
     };
-    void upgrade_if_new_cluster(paxos::Tick now, const statemachine::Globals& globals);
+    // The newest level that all members know; 0: one was not heard from.
+    FormatLevel known_by_all(const statemachine::Globals& globals) const;
 
     paxos::MemberId self_;
+    FormatLevel served_from_;
+    // The automatic upgrade goes to this level. It is above `served_from_` only in a new cluster,
+    // whose bootstrap has marked the directories.
+    FormatLevel automatic_;
     FormatLevel wanted_;
     std::map<paxos::MemberId, Levels> members_;
-    std::optional<paxos::Tick> bootstrap_until_{};
-    bool saw_the_beginning_ = false;
-    FormatLevel bootstrap_level_{};  // The level that it wanted because the cluster was new.
-    std::optional<paxos::Tick> led_since_{};
     std::optional<paxos::Tick> open_since_{};  // A rise is possible, or has begun.
 };
+
+// A reason why a cluster cannot upgrade to the newest format level.
+struct Obstacle {
+    std::string_view code{};  // This is stable and part of the API.
+    std::string detail{};
+    std::string remedy{};
+    statemachine::MemberNumber member{};  // This is 0 if no single member is the cause.
+    bool may_pass{};                      // The obstacle may soon disappear by itself.
+};
+
+// A member counts as reachable only if its last report is more recent than `within`. After an older
+// report it may have been rolled back, or may be restarting for a rollback.
+std::vector<Obstacle> obstacles_to_upgrade(const Status& status, std::chrono::milliseconds within);
 
 }  // namespace gavel::core

@@ -118,8 +118,7 @@ struct ChangesOf {
             add.incarnation = same->incarnation;
             add.newest_level = status.format_level;
         }
-        if (status.format_level == statemachine::first_level || add.incarnation == 0)
-            add.newest_level = 0;
+        if (add.incarnation == 0) add.newest_level = 0;
         return {add};
     }
     std::vector<statemachine::MemberChange> operator()(statemachine::SetAddress set) const {
@@ -145,7 +144,7 @@ bool is_as_asked(const statemachine::AddMember& command, const statemachine::Add
 
 bool has_yet_to_tell(const Status& status, const MemberView& view) {
     if (view.member.id == status.member_id) return false;
-    if (!view.condition) return view.newest_level >= statemachine::signature_level;
+    if (!view.condition) return view.newest_level != 0;  // It has reported, so it runs.
     return status.leader_id != 0 && view.condition->leader_id == 0;
 }
 

@@ -30,9 +30,7 @@ void ReportExchange::send_if_due() {
     }
 }
 
-// Only a connection knows which program its peer runs. It drops this message for an older one.
 void ReportExchange::send_standing(MemberId to) {
-    if (context_.config.newest_level == statemachine::first_level) return;
     turn_.send(to, proto::Standing{.clock = std::max<statemachine::TimeMs>(context_.wall, 0),
                                    .marked = upgrade_.marked_by(context_.self()),
                                    .state = {context_.machine.applied(), context_.machine.hash()},
@@ -56,8 +54,7 @@ proto::MemberReport ReportExchange::own_report() const {
 void ReportExchange::receive(MemberId from, proto::MemberReport report) {
     const statemachine::FormatLevel supported = proto::newest_level_in(report.version);
     if (supported < upgrade_.newest_of(from)) comparison_.on_rollback(from);
-    upgrade_.on_report(from, supported,
-                       report.applied + 1 == context_.globals().epochs.front().first_slot);
+    upgrade_.on_report(from, supported);
     comparison_.on_report(from, report.hashes);
     const auto* previous = peers_.report_of(from);
     const bool is_frequent =

@@ -10,6 +10,16 @@
 namespace gavel::core {
 namespace {
 
+constexpr std::uint64_t one_mib = 1ULL << 20;
+
+std::uint64_t less_by(std::uint64_t whole, std::uint64_t part) {
+    return whole - std::min(whole, part);
+}
+
+bool is_nearly_gone(const DiskBudget::Files& files) {
+    return files.free_bytes < std::min(files.volume_bytes / 10, 1'024 * one_mib);
+}
+
 // The estimate of the state's size rises and falls with each commit, but the alarm should not.
 constexpr std::uint64_t filling_lasts_ms = 3'000;
 // A peer whose start could not be recorded dials again within this time.
@@ -35,21 +45,22 @@ DiskCondition::SnapshotHold snapshot_hold_of(const DiskObservation& disk) {
 // nothing to delete, a rejection of writes would never end.
 bool has_little_to_delete(const StateCounts& counts, const DiskBudget& budget) {
     constexpr std::uint64_t few_key_bytes = 2ULL << 20;
-    constexpr std::uint64_t few_sessions = 2'000;
+    constexpr std::uint64_t few_session_bytes = 2ULL << 20;
     constexpr std::uint64_t history_bytes_on_disk = 3 * statemachine::Limits{}.history_bytes;
     return counts.key_bytes + counts.version_bytes < few_key_bytes &&
-           budget.state_bytes < history_bytes_on_disk && counts.sessions < few_sessions;
+           budget.state_bytes < history_bytes_on_disk && counts.memory.sessions < few_session_bytes;
 }
 
-StateCounts count_state(const statemachine::Machine& machine, const DiskBudget& budget) {
-    // LMDB's size counts whole pages, which can be twice the bytes of their rows.
-    return {.stored_bytes = budget.state_is_in_files ? budget.state_bytes : 0,
+StateCounts count_state(const statemachine::Machine& machine) {
+    return {.memory = machine.memory(),
             .key_bytes = machine.key_bytes(),
-            .keys = machine.key_count(),
-            .versions = machine.version_count(),
-            .sessions = machine.sessions().size(),
-            .idempotency_keys = machine.idempotency_key_count(),
             .version_bytes = machine.version_bytes()};
+}
+
+// Returns by how much the state has to shrink. It ends a little below the share, or the next write
+// would fill it again.
+std::uint64_t excess_over(std::uint64_t share, const DiskBudget& budget) {
+    return budget.state_bytes >= share ? budget.state_bytes - share / 32 * 31 : 0;
 }
 
 void add_memory_to(Status& status, const MemoryPolicy& memory) {
@@ -72,14 +83,64 @@ std::optional<Alarm> alarm_against_readiness(const DiskCondition& condition) {
 
 }  // namespace
 
+// Files never shrink, so what the log takes once is lost to the state: it gets a quarter.
+std::uint64_t DiskBudget::for_log() const {
+    const std::uint64_t within_reach = space.log.file_bytes + space.log.free_bytes / 2;
+    const std::uint64_t all = space.log.file_bytes + space.state.file_bytes + space.log.free_bytes;
+    const std::uint64_t share = space.is_one_volume ? all / 4 : within_reach;
+    // An empty log must never count as crowded.
+    return std::max(std::min({log_map_bytes, share, within_reach}), one_mib);
+}
+
+std::uint64_t DiskBudget::for_state() const {
+    const std::uint64_t log_may_take =
+        space.is_one_volume ? less_by(for_log(), space.log.file_bytes) : 0;
+    return space.state.file_bytes + less_by(space.state.free_bytes, log_may_take);
+}
+
+std::uint64_t DiskBudget::beside_state() const { return less_by(for_state(), state_bytes); }
+
+std::uint64_t DiskBudget::for_a_commit() const {
+    return std::max(std::min(state_map_bytes / 8, beside_state() / 16), one_mib / 4);
+}
+
+std::uint64_t DiskBudget::for_open_values() const {
+    // The state holds a value as a key and in the history, and the replaced value as a version.
+    return std::min({32 * one_mib, for_log() / 8, for_a_commit() / 3});
+}
+
+std::uint64_t DiskBudget::free_bytes() const {
+    return std::min(space.log.free_bytes, space.state.free_bytes);
+}
+
+// The share is well below half, because a merge or a snapshot writes the state again, next to the
+// old one and its stale rows. Each may grow by two commits before a write is rejected, and a member
+// that catches up makes large commits.
+std::uint64_t DiskBudget::volume_share() const { return for_state() / 3; }
+
+bool DiskBudget::is_short() const { return state_bytes >= volume_share(); }
+
+bool DiskBudget::is_filling() const {
+    return state_bytes >= volume_share() / 5 * 4 || is_nearly_gone(space.log) ||
+           is_nearly_gone(space.state);
+}
+
+// The rest of the map is for what a commit writes before the old rows are freed, and for a snapshot
+// next to the state that it replaces.
+std::uint64_t DiskBudget::map_share() const { return state_map_bytes / 2; }
+
+DiskBudget DiskBudget::with_growth(std::uint64_t bytes) const {
+    DiskBudget grown = *this;
+    grown.state_bytes += bytes;
+    return grown;
+}
+
 std::optional<Alarm> alarm_of(DiskState state) {
     switch (state) {
         case DiskState::filling:
             return make_alarm(AlarmCode::disk_space_low);
         case DiskState::short_of_space:
             return make_alarm(AlarmCode::disk_space_insufficient);
-        case DiskState::full_for_state:
-            return make_alarm(AlarmCode::disk_full_for_state);
         case DiskState::full:
             return make_alarm(AlarmCode::disk_full);
         case DiskState::file_removed:
@@ -95,10 +156,11 @@ CoreObservation observe_core(const Core& core) {
             .unwritten_cost = core.unwritten_cost(),
             .is_behind =
                 !core.serves() || core.replica().known_chosen() > core.replica().chosen_prefix(),
-            .has_snapshot = core.snapshot_sink().is_complete()};
+            .has_snapshot = core.snapshot_sink().is_complete(),
+            .fetched_memory = core.snapshot_sink().memory()};
 }
 
-// The state holds a value up to three times. Pages that are only rewritten have their own reserve.
+// The state holds a value up to three times.
 std::uint64_t DiskObservation::growth() const {
     return core ? std::min(core->dirty_bytes, 3 * core->unwritten_cost) : 0;
 }
@@ -111,6 +173,7 @@ void apply_decision(const DiskDecision& decision, Core& core) {
     if (decision.excess_history > 0) core.shed_key_history(decision.excess_history);
     core.hold_back(decision.holds_back);
     core.put_snapshots_off(decision.puts_snapshots_off);
+    if (decision.abandons_snapshot) core.abandon_snapshot();
     core.bound_open_bytes(decision.open_bytes_max);
 }
 
@@ -122,23 +185,13 @@ DiskTransition DiskPolicy::tick(const DiskObservation& disk) {
 
 DiskState DiskPolicy::next_state(const DiskObservation& disk) const {
     if (disk.budget.space.has_lost_file) return DiskState::file_removed;
-    if (disk.now < full_until_) return DiskState::full;
-    if (disk.waits_for_space())
-        return can_go_on_in_log(disk) ? DiskState::full_for_state : DiskState::full;
+    if (disk.now < full_until_ || disk.waits_for_space()) return DiskState::full;
     // An installation that no longer waits may have been abandoned.
     const bool is_undecided = disk.is_installing && state_ >= DiskState::short_of_space;
     if (disk.budget.is_short() || misses_snapshot(disk) || is_undecided)
         return DiskState::short_of_space;
     const bool is_filling = disk.budget.is_filling() || disk.now < filling_until_;
     return is_filling ? DiskState::filling : DiskState::normal;
-}
-
-// The log's reserve is inside its own file, so it works where the state's does not. The state is
-// kept once it is entered, because the commit still takes a moment after space has returned.
-bool DiskPolicy::can_go_on_in_log(const DiskObservation& disk) const {
-    if (!disk.state_reserve_fails && state_ != DiskState::full_for_state) return false;
-    return disk.core && unwritten_weight(disk) <= limits_.unwritten_weight &&
-           !disk.log_waits_for_space && !disk.log_is_nearly_full;
 }
 
 DiskCondition DiskPolicy::assess(const DiskObservation& disk) const {
@@ -162,8 +215,7 @@ bool DiskPolicy::must_hold_back(const DiskObservation& disk) const {
     if (!disk.core) return false;
     const bool much_is_unwritten = unwritten_weight(disk) > limits_.unwritten_weight ||
                                    disk.core->unwritten_cost > memory_.for_unwritten() ||
-                                   (disk.core->dirty_bytes > disk.budget.for_a_commit() &&
-                                    state_ != DiskState::full_for_state);
+                                   disk.core->dirty_bytes > disk.budget.for_a_commit();
     if (much_is_unwritten && !disk.state_is_idle) return true;
     // A full log holds values back only while a part of it can be truncated soon. Otherwise the
     // member might wait for the very values that it does not accept.
@@ -178,7 +230,7 @@ bool DiskPolicy::misses_snapshot(const DiskObservation& disk) const {
 DiskDecision DiskPolicy::decide(const DiskObservation& disk, const StateCounts& counts,
                                 bool others_can_go_on) {
     const DiskBudget& budget = disk.budget;
-    memory_.observe_state(counts);
+    memory_.observe_state(counts.memory);
     if (expected_budget(disk).is_short()) filling_until_ = disk.now + filling_lasts_ms;
 
     const DiskCondition condition = assess(disk);
@@ -194,8 +246,7 @@ DiskDecision DiskPolicy::decide(const DiskObservation& disk, const StateCounts& 
     const bool volume_counts = state_ != DiskState::normal;
     const bool lacks_memory = memory_.state_adds_to_pressure();
     const bool is_running_out = (volume_counts && budget.is_short()) || lacks_memory;
-    const bool is_short = is_running_out || state_ == DiskState::full_for_state ||
-                          memory_.pressure() == MemoryPolicy::Pressure::critical;
+    const bool is_short = is_running_out || memory_.pressure() == MemoryPolicy::Pressure::critical;
     // The operator has set these limits, and a larger state would end this member.
     const bool has_its_share = budget.fills_map() || memory_.state_is_full();
     // Other programs can fill one machine's volume or memory. That must not keep all clients from
@@ -203,6 +254,9 @@ DiskDecision DiskPolicy::decide(const DiskObservation& disk, const StateCounts& 
     const bool majority_is_short = is_running_out && !others_can_go_on;
     const bool spares = (has_its_share || majority_is_short) &&
                         (lacks_memory || !has_little_to_delete(counts, budget));
+    const std::uint64_t share = majority_is_short && volume_counts
+                                    ? std::min(budget.map_share(), budget.volume_share())
+                                    : budget.map_share();
     // As for memory, storage is low from seven eighths of the share.
     const DiskBudget soon = budget.with_growth(budget.state_bytes / 7);
 
@@ -213,14 +267,33 @@ DiskDecision DiskPolicy::decide(const DiskObservation& disk, const StateCounts& 
             .spares_room_changed = std::exchange(spares_room_, spares) != spares,
             .storage_is_low = memory_.state_is_nearly_full() || soon.fills_map() ||
                               (volume_counts && soon.is_short()),
-            .excess_history = memory_.excess_history(),
+            .excess_history = excess_history(disk, counts, spares ? excess_over(share, budget) : 0),
             .holds_back = condition.holds_back,
             .puts_snapshots_off = condition.holds_snapshot(),
+            .abandons_snapshot = !memory_.affords_snapshot(disk.core->fetched_memory),
             .open_bytes_max = std::min(budget.for_open_values(), memory_.for_open_values())};
 }
 
+// Deleted values become key history, so a delete frees nothing until that is shed.
+std::uint64_t DiskPolicy::excess_history(const DiskObservation& disk, const StateCounts& counts,
+                                         std::uint64_t excess_on_disk) {
+    const std::uint64_t history = counts.version_bytes;
+    // Only the next commit shows what the shedding has freed on the disk.
+    if (excess_on_disk == 0) {
+        history_target_.reset();
+    } else if (!history_target_ || history_target_->durable != disk.durable) {
+        history_target_ = {disk.durable, history - std::min(history, excess_on_disk)};
+    }
+    const std::uint64_t kept = history_target_ ? history_target_->version_bytes : history;
+    const std::uint64_t for_disk = std::min(history - std::min(history, kept), excess_on_disk);
+
+    const std::uint64_t memory = counts.memory.key_history;
+    const std::uint64_t excess = std::min(memory_.excess_history(), memory);
+    return std::max(for_disk, excess > 0 ? (excess * history + memory - 1) / memory : 0);
+}
+
 void DiskPolicy::steer(Core& core, const DiskObservation& disk) {
-    const StateCounts counts = count_state(core.machine(), disk.budget);
+    const StateCounts counts = count_state(core.machine());
     apply_decision(decide(disk, counts, core.others_can_go_on()), core);
 }
 
@@ -292,10 +365,6 @@ std::chrono::seconds DiskPolicy::begin_install(statemachine::Revision applied) {
     return install_patience_;
 }
 
-std::uint64_t DiskPolicy::bytes_to_reserve(const DiskObservation& disk) const {
-    return disk.growth() + (disk.state_is_idle ? 0 : committing_growth_);
-}
-
 // The commands of earlier runs count until their commit has ended. Otherwise each short run would
 // leave more to the next start.
 std::uint64_t DiskPolicy::unwritten_weight(const DiskObservation& disk) const {
@@ -314,10 +383,7 @@ bool DiskPolicy::needs_state_size(const DiskObservation& disk) const {
     if (spares_room_) return true;
     const DiskBudget& budget = disk.budget;
     const DiskBudget at_most = budget.with_growth(disk.core->dirty_bytes);
-    const std::uint64_t memory = memory_.state_bytes();
-    const std::uint64_t share = memory_.state_share();
-    return at_most.is_short() != budget.is_short() || at_most.fills_map() != budget.fills_map() ||
-           (memory < share && memory + disk.core->dirty_bytes >= share);
+    return at_most.is_short() != budget.is_short() || at_most.fills_map() != budget.fills_map();
 }
 
 }  // namespace gavel::core

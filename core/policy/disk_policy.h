@@ -6,7 +6,6 @@
 #include <string>
 
 #include "core/core.h"
-#include "core/policy/disk_budget.h"
 #include "core/policy/memory_policy.h"
 #include "core/status.h"
 #include "paxos/types.h"
@@ -14,16 +13,72 @@
 
 namespace gavel::core {
 
+// Divides the disk space that a member's options and its volume allow between the log and the state
+// (docs/storage.md, "Disk space"). It is a value that describes one measurement of the disk.
+struct DiskBudget {
+    static constexpr std::uint64_t unlimited = 1ULL << 52;
+
+    // The files of the log or of the state, and the volume that holds them.
+    struct Files {
+        std::uint64_t file_bytes{};  // Includes the space that is reserved for them.
+        std::uint64_t free_bytes = unlimited;
+        std::uint64_t volume_bytes = unlimited;
+    };
+    struct Space {
+        Files log{};
+        Files state{};
+        bool is_one_volume = true;
+        bool has_lost_file{};  // An open file was removed, so the next start will not find it.
+    };
+
+    Space space{};
+    std::uint64_t log_map_bytes = unlimited;
+    std::uint64_t state_map_bytes = unlimited;
+    std::uint64_t state_bytes{};  // In use on the disk.
+
+    // Returns the size that the log's file may reach.
+    std::uint64_t for_log() const;
+    // Returns the space that the volume has for the state's files.
+    std::uint64_t for_state() const;
+    // Returns the part of for_state() that the state does not use.
+    std::uint64_t beside_state() const;
+    // Returns the bytes that one commit of the state may write.
+    std::uint64_t for_a_commit() const;
+    // Returns the bytes of the values that a leader may have proposed and not yet chosen.
+    std::uint64_t for_open_values() const;
+
+    std::uint64_t free_bytes() const;
+    // Returns the part of for_state() that the state may fill.
+    std::uint64_t volume_share() const;
+    // The volume has no space for a larger state.
+    bool is_short() const;
+    // The volume is short of space, or soon may be.
+    bool is_filling() const;
+
+    // Returns the part of its size limit that the state may fill.
+    std::uint64_t map_share() const;
+    bool fills_map() const { return state_bytes >= map_share(); }
+
+    // Returns the same disk with a state that is larger by `bytes`.
+    DiskBudget with_growth(std::uint64_t bytes) const;
+};
+
 // The state of a member's volume, from best to worst. Each but the first has an alarm.
 enum class DiskState : std::uint8_t {
     normal,
     filling,
     short_of_space,  // The volume has no space for a larger state.
-    full_for_state,  // A commit waits for space, but the log goes on in its own file.
     full,            // The member cannot write.
     file_removed,    // The process goes on, because a backup may save the last copy of the state.
 };
 std::optional<Alarm> alarm_of(DiskState state);
+
+// What the policy needs to know of the state.
+struct StateCounts {
+    statemachine::StateMemory memory{};
+    std::uint64_t key_bytes{};
+    std::uint64_t version_bytes{};  // As the state machine counts them, with their overhead.
+};
 
 // What the policy needs to know of a Core.
 struct CoreObservation {
@@ -34,6 +89,8 @@ struct CoreObservation {
     // False only if a state file is corrupt and the snapshot does not fit next to it. The member
     // could not load its own state again if the installation failed.
     bool snapshot_fits = true;
+    // The memory of the snapshot that it is fetching; nothing if it fetches none.
+    std::optional<std::uint64_t> fetched_memory{};
 };
 // The driver sets `snapshot_fits`.
 CoreObservation observe_core(const Core& core);
@@ -55,7 +112,6 @@ struct DiskObservation {
     bool state_is_idle = true;
     bool state_is_committing{};  // The state's writer is busy with a commit, not with other work.
     bool state_waits_for_space{};
-    bool state_reserve_fails{};  // Some volumes refuse writes even after the reserve was freed.
 
     bool is_installing{};
     std::optional<CoreObservation> core{};
@@ -101,9 +157,6 @@ struct DiskTransition {
     DiskState to{};
     // Clients that wait for a lock or a change would wait in vain, and are sent to another member.
     bool fell_behind{};
-
-    // Open snapshots are closed then, because their pages may be all the space that there is.
-    bool became_full() const { return to == DiskState::full && from != to; }
 };
 
 // The instructions for the Core before a turn. Each field goes to the Core's method of that
@@ -113,9 +166,10 @@ struct DiskDecision {
     bool spares_room{};
     bool spares_room_changed{};
     bool storage_is_low{};
-    std::uint64_t excess_history{};
+    std::uint64_t excess_history{};  // In the unit of StateCounts::version_bytes.
     bool holds_back{};
     bool puts_snapshots_off{};
+    bool abandons_snapshot{};
     std::uint64_t open_bytes_max{};
 };
 void apply_decision(const DiskDecision& decision, Core& core);
@@ -174,8 +228,6 @@ public:
     void on_installed() { abandoned_snapshot_ = 0; }
     void on_install_abandoned(statemachine::Revision slot) { abandoned_snapshot_ = slot; }
 
-    // Returns the space that the volume should reserve for unwritten rows.
-    std::uint64_t bytes_to_reserve(const DiskObservation& disk) const;
     // These two need an observation with a Core. The weight is that of the commands since the
     // latest commit began.
     std::uint64_t unwritten_weight(const DiskObservation& disk) const;
@@ -184,10 +236,11 @@ public:
 
 private:
     DiskState next_state(const DiskObservation& disk) const;
-    bool can_go_on_in_log(const DiskObservation& disk) const;
     bool must_hold_back(const DiskObservation& disk) const;
     bool misses_snapshot(const DiskObservation& disk) const;
     DiskBudget expected_budget(const DiskObservation& disk) const;
+    std::uint64_t excess_history(const DiskObservation& disk, const StateCounts& counts,
+                                 std::uint64_t excess_on_disk);
 
     Limits limits_{};
     MemoryPolicy memory_{};
@@ -197,6 +250,12 @@ private:
     std::optional<paxos::Tick> waits_for_a_write_since_{};
     bool was_left_behind_ = false;
     bool spares_room_ = false;
+    // The size of the key history at which the state would fit its disk, as of that commit.
+    struct HistoryTarget {
+        statemachine::Revision durable{};
+        std::uint64_t version_bytes{};
+    };
+    std::optional<HistoryTarget> history_target_{};
 
     std::uint64_t committing_growth_ = 0;
     // The commands that the Core found executed beyond the state on disk when it started.

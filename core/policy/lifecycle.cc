@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "core/membership/format_upgrade.h"
 
 namespace gavel::core {
 namespace {
@@ -54,16 +53,12 @@ Lifecycle::Wait Lifecycle::wait(const Progress& progress) const {
     if (is_leaving() || !progress.can_write) return Wait::none;
     if (phase_ != Phase::running) return Wait::for_core;
     if (!progress.has_state) return Wait::for_state;
-    return progress.awaits_first_upgrade ? Wait::for_upgrade : Wait::none;
+    return progress.awaits_upgrade ? Wait::for_upgrade : Wait::none;
 }
 
-bool Lifecycle::queues_request(Wait wait, std::chrono::milliseconds timeout,
-                               paxos::Tick now) const {
+bool Lifecycle::queues_request(Wait wait, paxos::Tick now) const {
     if (wait == Wait::for_core) return now - without_core_since_ < queues_without_core_ms;
-    // A membership change would prevent the upgrade, so a request that has the time waits for it.
-    if (wait == Wait::for_upgrade)
-        return timeout > std::chrono::milliseconds(2 * FormatUpgrade::awaited_ms);
-    return wait == Wait::for_state;
+    return wait != Wait::none;
 }
 
 Failure Lifecycle::rejection(bool is_due_to_disk) const {
@@ -83,7 +78,7 @@ void Lifecycle::add_startup_to(Status& status, Wait wait, bool is_initial_member
             view.needs_snapshot = is_installing && view.member.id == status.member_id;
     } else if (wait != Wait::none && std::exchange(status.ready, false)) {
         status.not_ready_reason = wait == Wait::for_upgrade
-                                      ? "waiting for the new cluster to reach its format level"
+                                      ? "waiting for the cluster to raise its format level"
                                       : "waiting for its first snapshot";
     }
 }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 
 #include "core/request_types.h"
@@ -38,7 +37,7 @@ public:
         bool can_write = true;
         // A leader has started in the state, and the state includes this member.
         bool has_state{};
-        bool awaits_first_upgrade{};  // A new cluster has yet to reach its format level.
+        bool awaits_upgrade{};  // The state's format level serves no clients.
     };
 
     explicit Lifecycle(paxos::Tick now) : without_core_since_(now) {}
@@ -66,8 +65,8 @@ public:
 
     // A member that is leaving or cannot write does not wait: it rejects requests at once.
     Wait wait(const Progress& progress) const;
-    // Returns whether a request with this timeout is queued until the wait is over.
-    bool queues_request(Wait wait, std::chrono::milliseconds timeout, paxos::Tick now) const;
+    // Returns whether a request is queued until the wait is over.
+    bool queues_request(Wait wait, paxos::Tick now) const;
     // Returns the response to a request that the member can neither serve nor queue.
     Failure rejection(bool is_due_to_disk) const;
 

@@ -1,24 +1,13 @@
 #include "core/policy/memory_policy.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace gavel::core {
 namespace {
 
-// What tables and indexes take beyond the bytes of a row, as measured with small rows.
-constexpr std::uint64_t memory_per_key = 128;
-constexpr std::uint64_t memory_per_version = 512;
-constexpr std::uint64_t memory_per_session = 1'024;  // With one lock.
-constexpr std::uint64_t memory_per_idempotency_key = 96;
-
 constexpr std::uint64_t idle_member_bytes = 64U << 20;
 // No member runs in less. The floor keeps the bounds that derive from a limit above zero.
 constexpr std::uint64_t memory_limit_min = 16U << 20;
-
-std::uint64_t version_row_bytes(const StateCounts& state) {
-    return state.version_bytes - std::min(state.version_bytes, state.versions * memory_per_version);
-}
 
 std::uint64_t free_under(const MemoryLimit& limit) {
     return limit.bytes - std::min(limit.bytes, limit.used);
@@ -50,18 +39,11 @@ const char* describe_source(MemoryLimit::Source source) {
 
 }  // namespace
 
-std::uint64_t estimate_memory(const StateCounts& state) {
-    // Keys count before they are committed. The allocator rounds sizes up by as much as a quarter.
-    const std::uint64_t bytes = std::max(state.stored_bytes, state.key_bytes);
-    return bytes + bytes / 4 + state.keys * memory_per_key + state.versions * memory_per_version +
-           state.sessions * memory_per_session +
-           state.idempotency_keys * memory_per_idempotency_key;
-}
-
 void MemoryPolicy::observe(const std::vector<MemoryLimit>& limits) {
     if (limits.empty()) return;
     smallest_ = std::max(std::ranges::min(limits, {}, &MemoryLimit::bytes).bytes, memory_limit_min);
     tightest_ = std::ranges::min(limits, {}, margins_free);
+    fetched_at_sample_ = fetched_;
 
     const std::uint64_t free = free_under(tightest_);
     const std::uint64_t critical = critical_margin(tightest_);
@@ -74,37 +56,35 @@ void MemoryPolicy::observe(const std::vector<MemoryLimit>& limits) {
     }
 }
 
-// A commit lags by seconds, so keys and key history are counted live. The last commit held at most
-// their peak. The rest of its bytes are other rows.
-std::uint64_t MemoryPolicy::current_row_bytes(const StateCounts& state) {
-    const std::uint64_t content = state.key_bytes + version_row_bytes(state);
-    content_peak_ = std::max(content_peak_, content);
-    if (std::exchange(stored_bytes_, state.stored_bytes) != state.stored_bytes) {
-        other_bytes_ = stored_bytes_ - std::min(stored_bytes_, content_peak_);
-        content_peak_ = content;
-    }
-    return other_bytes_ + content;
-}
-
-void MemoryPolicy::observe_state(const StateCounts& state) {
-    StateCounts current = state;
-    current.stored_bytes = current_row_bytes(state);
-    with_history_ = estimate_memory(current);
-    current.stored_bytes -= version_row_bytes(state);
-    current.versions = 0;
-    without_history_ = estimate_memory(current);
+void MemoryPolicy::observe_state(const statemachine::StateMemory& state) {
+    with_history_ = state.total;
+    without_history_ = state.total - state.key_history;
 
     // Only a leader sheds history without rejecting writes. A member with a smaller limit than the
     // leader's passes its share. It then sheds a quarter, so that the rejections do not recur soon.
     const std::uint64_t share = state_share();
     const std::uint64_t recovered = share / 4 * 3;
-    const bool is_recovering = state_is_full_ && state.versions > 0;
+    const bool is_recovering = state_is_full_ && state.key_history > 0;
     state_is_full_ = without_history_ >= share ||
                      with_history_ >= (is_recovering ? recovered : share + share / 8);
 
     const std::uint64_t target = state_is_full_ ? recovered : share;
     excess_history_ =
-        state.versions > 0 && with_history_ >= target ? with_history_ - target + 1 : 0;
+        state.key_history > 0 && with_history_ >= target ? with_history_ - target + 1 : 0;
+}
+
+bool MemoryPolicy::affords_snapshot(std::optional<std::uint64_t> fetched) {
+    using Source = MemoryLimit::Source;
+    fetched_ = fetched.value_or(0);
+    fetched_at_sample_ = std::min(fetched_at_sample_, fetched_);
+    // Resource limits count address space, which the allocator keeps and uses again.
+    const bool counts_pages =
+        tightest_.source == Source::cgroup || tightest_.source == Source::machine;
+    const std::uint64_t margin = critical_margin(tightest_) / 4;
+    const bool is_too_large = tightest_.bytes > 0 && counts_pages && fetched_ > margin &&
+                              free_under(tightest_) < margin + (fetched_ - fetched_at_sample_);
+    has_abandoned_snapshot_ = fetched && (has_abandoned_snapshot_ || is_too_large);
+    return !is_too_large;
 }
 
 std::uint64_t MemoryPolicy::state_bytes() const {
@@ -117,10 +97,10 @@ bool MemoryPolicy::state_adds_to_pressure() const {
 }
 
 std::optional<Alarm> MemoryPolicy::pressure_alarm() const {
-    if (pressure_ == Pressure::normal) return std::nullopt;
-    return make_alarm(
-        pressure_ == Pressure::high ? AlarmCode::memory_low : AlarmCode::memory_exhausted,
-        {{"source", describe_source(tightest_.source)}});
+    const Pressure shown = has_abandoned_snapshot_ ? Pressure::critical : pressure_;
+    if (shown == Pressure::normal) return std::nullopt;
+    return make_alarm(shown == Pressure::high ? AlarmCode::memory_low : AlarmCode::memory_exhausted,
+                      {{"source", describe_source(tightest_.source)}});
 }
 
 // A member that fetches a snapshot holds two states. The rest is for requests and unwritten rows.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "alarms/alarm.h"
+#include "statemachine/rows/row_measure.h"
 
 namespace gavel::core {
 
@@ -22,21 +23,6 @@ struct MemoryLimit {
     bool operator==(const MemoryLimit&) const = default;
 };
 
-// What the memory of a state is estimated from.
-struct StateCounts {
-    std::uint64_t stored_bytes{};  // Of all rows on disk, as of the last commit.
-    std::uint64_t key_bytes{};
-    std::uint64_t keys{};
-    std::uint64_t versions{};
-    std::uint64_t sessions{};
-    std::uint64_t idempotency_keys{};
-    std::uint64_t version_bytes{};  // As the state machine counts them, with their overhead.
-};
-
-// An estimate, because the size of the process would mislead: it includes requests in flight, a
-// snapshot that is being fetched, and freed pages that the allocator keeps.
-std::uint64_t estimate_memory(const StateCounts& state);
-
 // Decides how much memory the state may take, and whether the memory as a whole is running out
 // (docs/hardware.md, Memory). Pure: samples of the limits and of the state come in.
 class MemoryPolicy {
@@ -51,7 +37,13 @@ public:
     // The pressure rises by at most one step for each sample, so an alarm comes first. A sample
     // without limits changes nothing.
     void observe(const std::vector<MemoryLimit>& limits);
-    void observe_state(const StateCounts& state);
+    // The size of the process would mislead: it includes requests in flight, a snapshot that is
+    // being fetched, and freed pages that the allocator keeps.
+    void observe_state(const statemachine::StateMemory& state);
+    // Takes the memory of what has been fetched of a snapshot, or nothing if none is needed.
+    // Returns false if the fetch has to be abandoned, because the member would be killed. The alarm
+    // of critical pressure then stays until no snapshot is needed.
+    [[nodiscard]] bool affords_snapshot(std::optional<std::uint64_t> fetched);
 
     Pressure pressure() const { return pressure_; }
     // The limit that is closest to being reached.
@@ -62,7 +54,7 @@ public:
     // or is about to.
     std::uint64_t state_bytes() const;
     std::uint64_t state_share() const;
-    // The bytes of key history that have to go for the state to fit its share.
+    // The memory of the key history that has to go for the state to fit its share.
     std::uint64_t excess_history() const { return excess_history_; }
     // The state without key history is close to its share, and has raised its alarm.
     bool state_is_nearly_full() const { return without_history_ >= state_share() / 8 * 7; }
@@ -80,8 +72,6 @@ public:
     bool affords_huge_pages() const { return smallest_ >= 4ULL << 30; }
 
 private:
-    std::uint64_t current_row_bytes(const StateCounts& state);
-
     std::uint64_t smallest_ = std::numeric_limits<std::int64_t>::max();
     MemoryLimit tightest_{};
     Pressure pressure_ = Pressure::normal;
@@ -90,9 +80,9 @@ private:
     std::uint64_t excess_history_ = 0;
     bool state_is_full_ = false;
 
-    std::uint64_t stored_bytes_ = 0;  // Of the last commit.
-    std::uint64_t other_bytes_ = 0;   // Its rows that are neither keys nor key history.
-    std::uint64_t content_peak_ = 0;  // The most bytes of keys and key history since then.
+    std::uint64_t fetched_ = 0;
+    std::uint64_t fetched_at_sample_ = 0;
+    bool has_abandoned_snapshot_ = false;
 };
 
 }  // namespace gavel::core

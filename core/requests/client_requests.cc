@@ -3,10 +3,11 @@
 #include <utility>
 #include <variant>
 
-#include "core/requests/cost.h"
 #include "proto/codec.h"
+#include "proto/levels.h"
 #include "statemachine/access/access_state.h"
 #include "statemachine/client_response.h"
+#include "statemachine/rules/rules.h"
 
 namespace gavel::core {
 namespace {
@@ -18,12 +19,13 @@ constexpr std::uint64_t resend_after_ms = 1'000;
 void ClientRequests::submit(std::uint64_t ticket, Submission&& submission) {
     auto lanes = waits_.on_arrival(ticket, submission.command);
     const bool must_queue = !lanes.empty();
-    std::uint64_t cost = cost_of(submission.command, context_.machine, submission.caller);
+    std::uint64_t cost = context_.machine.cost_of(submission.command, submission.caller);
     if (!must_queue) {
         if (!admission_.is_expensive(cost) || is_urgent(submission))
             return start(ticket, std::move(submission));
-    } else if (cost == 0 || is_bulky_acquire(submission.command)) {
-        cost = contended_cost_of(submission.command, context_.machine);
+    } else if (const auto acquire = acquire_of(submission.command);
+               cost == 0 || (acquire && acquire->is_bulky)) {
+        cost = context_.machine.contended_cost_of(submission.command);
     }
     AdmissionQueue::Held held{ticket, std::move(submission), context_.now};
     const auto refused = must_queue
@@ -58,17 +60,15 @@ void ClientRequests::start(std::uint64_t ticket, Submission&& submission) {
     if (wait > 0 && waits_.size() >= context_.config.limits.waits + reserve) {
         return fail(ticket, Failure::Kind::overloaded);
     }
-    const statemachine::FormatLevel level = context_.globals().level;
-    if (submission.idempotency && level >= statemachine::sequence_level) {
+    if (submission.idempotency)
         submission.idempotency->storage_is_low = context_.health.storage_is_low;
-    }
     const std::uint64_t number = ++last_number_;
     const statemachine::Entry entry{
         .request = {context_.self().number, context_.config.boot, number},
         .idempotency = std::move(submission.idempotency),
         .command = std::move(submission.command),
         .caller = std::move(submission.caller)};
-    const auto bytes = proto::encode_at(level, entry);
+    const auto bytes = proto::encode_at(context_.globals().level, entry);
     if (!bytes) return fail(ticket, Failure::Kind::needs_level);
     // A follower would close the connection at each attempt to send it the command.
     if (bytes->size() + proto::stamp_bytes_max > proto::command_bytes_max) {
@@ -200,6 +200,10 @@ void ClientRequests::fail(std::uint64_t ticket, Failure::Kind kind) {
 void ClientRequests::release(std::uint64_t ticket) {
     waits_.on_done(ticket);
     admission_.on_done(ticket, context_.now);
+}
+
+statemachine::FormatLevel level_needed_by(const statemachine::Command& command) {
+    return proto::level_of(statemachine::Entry{.command = command});
 }
 
 }  // namespace gavel::core

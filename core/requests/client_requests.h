@@ -10,8 +10,8 @@
 #include "base/bytes.h"
 #include "core/context.h"
 #include "core/leader/proposals.h"
+#include "core/request_types.h"
 #include "core/requests/admission_queue.h"
-#include "core/requests/expiry.h"
 #include "core/requests/lock_waits.h"
 #include "core/turn.h"
 

@@ -6,7 +6,7 @@
 
 #include "core/context.h"
 #include "core/leader/lease_timers.h"
-#include "core/requests/expiry.h"
+#include "core/request_types.h"
 #include "core/requests/read_index.h"
 #include "core/turn.h"
 

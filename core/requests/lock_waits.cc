@@ -1,13 +1,62 @@
 #include "core/requests/lock_waits.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
 #include <utility>
 #include <variant>
 
 #include "statemachine/client_response.h"
+#include "statemachine/rules/rules.h"
 
 namespace gavel::core {
+namespace {
+
+constexpr std::uint64_t check_interval_ms = 200;
+constexpr std::uint64_t pause_ms = 1'000;
+constexpr std::uint64_t retry_interval_ms = 1'000;
+// A failed proxy abandons thousands of waits at once, and other clients need their share of the
+// log.
+constexpr std::size_t leaves_per_check_max = 256;
+
+}  // namespace
+
+void AbandonedWaits::track(const statemachine::Ptr<statemachine::Waiter>& waiter) {
+    if (waiter->leave_after == 0) return forget(waiter->place);
+    places_[waiter->place] = {.waiter = waiter};
+}
+
+void AbandonedWaits::on_request(statemachine::Revision place) {
+    const auto found = places_.find(place);
+    if (found != places_.end()) found->second.absent_since.reset();
+}
+
+void AbandonedWaits::on_dropped(std::uint64_t ticket, paxos::Tick now) {
+    if (unexecuted_.erase(ticket) > 0) observing_since_ = now;
+}
+
+std::vector<statemachine::LeaveQueue> AbandonedWaits::due(paxos::Tick now,
+                                                          const AbsentSince& absent_since) {
+    std::vector<statemachine::LeaveQueue> commands;
+    if (places_.empty() || now - checked_at_ < check_interval_ms) return commands;
+    if (now - checked_at_ > pause_ms) observing_since_ = now;
+    checked_at_ = now;
+    paxos::Tick executed_until = now;
+    for (const auto& [ticket, arrival] : unexecuted_)
+        executed_until = std::min(executed_until, arrival);
+    for (auto& [number, place] : places_) {
+        const statemachine::Waiter& waiter = *place.waiter;
+        const auto since = absent_since(waiter);
+        if (!since || !place.absent_since) place.absent_since = since;
+        const bool is_due = place.absent_since && now >= place.retry_at &&
+                            executed_until >= std::max(*place.absent_since, observing_since_) +
+                                                  static_cast<std::uint64_t>(waiter.leave_after);
+        if (!is_due || commands.size() == leaves_per_check_max) continue;
+        place.retry_at = now + retry_interval_ms;
+        commands.push_back({waiter.lock, waiter.session, waiter.attempt, waiter.member});
+    }
+    return commands;
+}
 
 using statemachine::Applied;
 using statemachine::Command;
@@ -17,16 +66,6 @@ using statemachine::LockQueued;
 using statemachine::Outcome;
 using statemachine::Revision;
 using statemachine::SessionId;
-
-std::optional<Acquire> acquire_of(const Command& command) {
-    if (const auto* one = std::get_if<statemachine::AcquireLock>(&command)) {
-        return Acquire{one->session, &one->name, one->wait};
-    }
-    if (const auto* several = std::get_if<statemachine::AcquireLocks>(&command)) {
-        return Acquire{several->session, &several->locks.front().name, several->wait};
-    }
-    return std::nullopt;
-}
 
 LockWaits::LockWaits(const Context& context, const PeerHealth& peers, Turn& turn)
     : context_(context),
@@ -51,9 +90,9 @@ void LockWaits::on_done(std::uint64_t ticket) {
 
 void LockWaits::add(Client client, const Command& command, const Applied& applied) {
     const statemachine::Machine& machine = context_.machine;
-    const Acquire acquire = acquire_of(command).value();
+    const statemachine::Acquire acquire = acquire_of(command).value();
     const auto& queued = std::get<LockQueued>(applied.outcome);
-    const std::string& lock = *acquire.lock;
+    const std::string& lock = acquire.locks.front().name;
     const bool opened = queued.session != 0;
     const SessionId session = opened ? queued.session : acquire.session;
     Wait wait{std::move(client), queued.attempt, opened, applied.certified};
@@ -81,6 +120,7 @@ void LockWaits::add(Client client, const Command& command, const Applied& applie
         return respond(wait, std::move(held), applied.repeated);
     }
     abandoned_.on_request(number);
+    disconnected_.erase(number);
     Place& place = places_[number];
     place.session = session;
     place.lock = lock;
@@ -118,6 +158,7 @@ void LockWaits::on_queued(const statemachine::Ptr<statemachine::Waiter>& waiter,
 
 void LockWaits::on_ended(Revision place, const Command& command, const Outcome& outcome) {
     abandoned_.forget(place);
+    disconnected_.erase(place);
     const auto node = places_.extract(place);
     if (node.empty()) return;
     const Place& ended = node.mapped();
@@ -176,7 +217,8 @@ void LockWaits::expire(const Expiry& expiry) {
         size_ -= std::erase_if(it->second.waits, [&](const Wait& wait) {
             const Client& client = wait.client;
             const bool has_gone = client.asker && client.asker->expired();
-            if (!expiry.is_past(client.deadline) && !has_gone) return false;
+            if (has_gone) disconnected_.insert(it->first);
+            if (!expiry.is_past(client.deadline) && !has_gone && !expiry.is_cut_off) return false;
             turn_.respond(client.ticket, Failure{Failure::Kind::outcome_unknown});
             return true;
         });
@@ -188,7 +230,15 @@ void LockWaits::expire(const Expiry& expiry) {
 std::vector<statemachine::LeaveQueue> LockWaits::due_removals() {
     if (abandoned_.empty()) return {};
     const auto unasked = [this](const statemachine::Waiter& waiter) -> std::optional<paxos::Tick> {
-        if (waiter.member == context_.self().number) {
+        const bool is_own = waiter.member == context_.self().number;
+        // A member's failure does not show that its client has gone, and the client may take long
+        // to notice it. A session that exists only for its locks expires if the client has gone,
+        // unless the acquire has opened it: its ID is then the place, and its TTL does not run yet.
+        if (!(is_own && disconnected_.contains(waiter.place)) && waiter.session != waiter.place) {
+            const auto session = context_.machine.session(waiter.session);
+            if (session != nullptr && session->ends_with_locks) return std::nullopt;
+        }
+        if (is_own) {
             return places_.contains(waiter.place) ? std::nullopt : std::optional(context_.now);
         }
         const paxos::Tick heard = std::max(

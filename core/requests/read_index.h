@@ -4,7 +4,7 @@
 #include <map>
 
 #include "core/context.h"
-#include "core/requests/expiry.h"
+#include "core/request_types.h"
 #include "core/turn.h"
 
 namespace gavel::core {

@@ -133,6 +133,10 @@ bool SnapshotSink::load(proto::SnapshotChunk& chunk) {
 void SnapshotSink::refuse(Tick now) {
     ++reached_.refused;
     refused_from_ = source_;
+    abandon(now);
+}
+
+void SnapshotSink::abandon(Tick now) {
     turn_away(now + refused_wait_ms_);
     refused_wait_ms_ = std::min(2 * refused_wait_ms_, refused_ms_max);
 }
@@ -160,6 +164,11 @@ void SnapshotSink::end() {
     forget();
     refused_from_.reset();
     refused_wait_ms_ = refused_ms_min;
+}
+
+std::optional<std::uint64_t> SnapshotSink::memory() const {
+    if (!source_) return std::nullopt;
+    return loading_ ? loading_->memory().total : 0;
 }
 
 std::unique_ptr<Machine> SnapshotSink::take() { return std::move(complete_); }

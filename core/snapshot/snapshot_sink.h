@@ -25,7 +25,7 @@ public:
     // it waits twice as long as that took, but less than a source waits for a question.
     static constexpr std::uint64_t patience_ms_max = 4'000;
     static constexpr unsigned asks_max = 4;  // In a row, to one that does not answer.
-    // After what was refused: twice as long each time.
+    // After what was refused or abandoned: twice as long each time.
     static constexpr std::uint64_t refused_ms_min = 1'000;
     static constexpr std::uint64_t refused_ms_max = 60'000;
 
@@ -55,6 +55,10 @@ public:
                                  paxos::Tick now);
     std::optional<Question> on_chunk(paxos::MemberId from, proto::SnapshotChunk chunk,
                                      paxos::Slot prefix, paxos::Tick now);
+    // Frees what has been fetched, and begins again later.
+    void abandon(paxos::Tick now);
+    // Returns the memory of what has been fetched so far, or nothing if no fetch is under way.
+    std::optional<std::uint64_t> memory() const;
     // What is complete; null until then.
     std::unique_ptr<statemachine::Machine> take();
     bool is_complete() const { return complete_ != nullptr; }

@@ -22,6 +22,7 @@ public:
     void fetch_if_faster();
     void on_chunk(paxos::MemberId from, proto::SnapshotChunk chunk);
     void tick();
+    void abandon() { sink_.abandon(context_.now); }
 
     // A first fetch is making progress, so entries learned now would be executed for nothing.
     bool suspends_learning() const;

@@ -1,9 +1,5 @@
 #include "core/state/execution_queue.h"
 
-#include <algorithm>
-#include <array>
-#include <span>
-#include <string_view>
 #include <utility>
 
 #include "proto/codec.h"
@@ -54,7 +50,6 @@ bool ExecutionQueue::has_due() const {
 // members that have the option would differ from those that do not.
 Result<statemachine::Entry> ExecutionQueue::decode_first() {
     const paxos::Chosen& first = chosen_.front();
-    if (chosen_.size() > 1 && first.slot > prefetched_) prefetch_keys();
     const CoreConfig& config = context_.config;
     const bool is_empty = first.value.is_noop();
     auto entry = is_empty ? make_error_code(boost::system::errc::no_message)
@@ -80,17 +75,6 @@ bool ExecutionQueue::postpone_first(std::uint64_t cost) {
     turn_.long_command_follows =
         first.slot > announced_ && !is_far_behind() && !config.skipped.contains(first.slot);
     return turn_.long_command_follows;
-}
-
-void ExecutionQueue::prefetch_keys() {
-    std::array<std::string_view, statemachine::Machine::expected_max> keys{};
-    std::size_t count = 0;
-    for (std::size_t at = 0; at < std::min(chosen_.size(), keys.size()); ++at) {
-        prefetched_ = chosen_[at].slot;
-        keys[count] = proto::key_put_by(chosen_[at].value.command.view());
-        if (!keys[count].empty()) ++count;
-    }
-    context_.machine.expect(std::span(keys).first(count));
 }
 
 }  // namespace gavel::core

@@ -39,15 +39,12 @@ public:
     const std::set<paxos::Slot>& undecodable() const { return undecodable_; }
 
 private:
-    void prefetch_keys();
-
     const Context& context_;
     Turn& turn_;
     std::deque<paxos::Chosen> chosen_;
     std::size_t bytes_ = 0;
     std::uint64_t turn_cost_ = 0;
-    paxos::Slot announced_{};   // This was known to be chosen when the last turn ended.
-    paxos::Slot prefetched_{};  // The state machine knows the keys of the commands up to here.
+    paxos::Slot announced_{};  // This was known to be chosen when the last turn ended.
     std::set<paxos::Slot> undecodable_;
 };
 

@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include "core/state/dirty_rows.h"
+#include "core/state/unwritten_state.h"
 #include "paxos/types.h"
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"

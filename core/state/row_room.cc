@@ -49,6 +49,7 @@ struct Content {
     std::uint64_t operator()(const Ptr<Issuer>& issuer) const {
         std::uint64_t bytes =
             fixed + issuer->issuer.size() + issuer->audience.size() + issuer->keys.size();
+        bytes += issuer->keys_url.size() + issuer->keys_ca.size();
         for (const ClaimRule& rule : issuer->rules) {
             bytes += rule.identity.size();
             for (const ClaimPattern& one : rule.claims)

@@ -10,12 +10,7 @@ using statemachine::Revision;
 StateComparison::StateComparison(const Context& context, const PeerHealth& peers,
                                  const FormatUpgrade& upgrade, Turn& turn,
                                  const std::vector<proto::StateHash>& replayed)
-    : context_(context),
-      peers_(peers),
-      upgrade_(upgrade),
-      turn_(turn),
-      hashes_(context.self()),
-      last_attempt_at_(context.started_at) {
+    : context_(context), peers_(peers), upgrade_(upgrade), turn_(turn), hashes_(context.self()) {
     for (const auto& [slot, hash] : replayed) hashes_.note_own({slot}, hash);
 }
 
@@ -36,33 +31,10 @@ void StateComparison::on_current_hash(MemberId from, const proto::StateHash& sta
     }
 }
 
-void StateComparison::on_rollback(MemberId peer) {
-    hashes_.on_gone_back(peer);
-    attempts_ = 0;
-}
+void StateComparison::on_rollback(MemberId peer) { hashes_.on_gone_back(peer); }
 
 void StateComparison::check_for_divergence() {
     if (const auto slot = hashes_.odd_one_out(context_.governing())) turn_.diverged = slot;
-}
-
-std::uint64_t StateComparison::tick() {
-    // The others may have passed the slot before they started, but may also never report a hash.
-    constexpr std::uint64_t attempts_max = 3;
-    const Revision applied = context_.machine.applied();
-    if (target_slot_ != 0 && applied >= target_slot_) {
-        target_slot_ = 0;
-        last_attempt_at_ = context_.now;
-        ++attempts_;
-    }
-    if (attempts_ == attempts_max ||
-        context_.now - last_attempt_at_ < context_.config.limits.compared_within_ms ||
-        !upgrade_.knows_of_an_old_program() || compared() != 0 || !context_.hears_leader()) {
-        return 0;
-    }
-    const std::uint64_t lacking = HashBook::every_slots - applied % HashBook::every_slots;
-    target_slot_ = applied + lacking;
-    // What does not fit into the window queues at the leader, and every client waits behind it.
-    return std::min<std::uint64_t>({64, context_.globals().alpha, lacking});
 }
 
 // New programs may share a bug, so their agreement is not enough while an old one is present.

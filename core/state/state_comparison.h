@@ -26,11 +26,6 @@ public:
     // The peer runs an older program now, which has not agreed to anything yet.
     void on_rollback(paxos::MemberId peer);
 
-    // A program of level 1 reports its hash only at every 1,024th slot, which a quiet cluster
-    // reaches after hours. So a member that was just upgraded fills the log up to there. Returns
-    // how many empty commands it should have outstanding now.
-    std::uint64_t tick();
-
     // Up to this slot a majority is known to have this member's state.
     statemachine::Revision compared() const;
     const HashBook& hashes() const { return hashes_; }
@@ -44,9 +39,6 @@ private:
     const FormatUpgrade& upgrade_;
     Turn& turn_;
     HashBook hashes_;
-    statemachine::Revision target_slot_ = 0;  // The log is being filled up to this slot.
-    paxos::Tick last_attempt_at_;
-    std::uint64_t attempts_ = 0;
 };
 
 }  // namespace gavel::core

@@ -1,8 +1,79 @@
 #include "core/state/unwritten_state.h"
 
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <limits>
+#include <utility>
 #include <variant>
 
+#include "base/hash.h"
+#include "core/state/row_room.h"
+
 namespace gavel::core {
+
+void DirtyRows::mark(statemachine::Row&& row) {
+    const std::uint64_t hash = hash64(row.key.key, static_cast<std::uint64_t>(row.key.table));
+    const auto bytes = static_cast<std::uint32_t>(std::min<std::uint64_t>(
+        room_to_commit(row.key, row.value), std::numeric_limits<std::uint32_t>::max()));
+    bytes_ += bytes;
+    merge({hash, store(std::move(row)), bytes});
+}
+
+void DirtyRows::merge(const Place& latest) {
+    using statemachine::Table;
+    const auto [hash, at, bytes] = latest;
+    const Table table = rows_[at].key.table;
+    Index& index = index_for(table, hash);
+    const auto [place, is_new] = index.insert(latest);
+    if (is_new) return;
+
+    const bool is_gone = std::holds_alternative<std::monostate>(rows_[at].value);
+    statemachine::RowValue& kept = rows_[place->at].value;
+    // Rows of these tables are written only once. One that is deleted before it was handed to the
+    // disk needs no write at all.
+    const bool needs_no_write = (table == Table::history || table == Table::versions) && is_gone &&
+                                !std::holds_alternative<std::monostate>(kept);
+    bytes_ -= std::exchange(place->bytes, bytes);
+    kept = std::move(rows_[at].value);
+    holes_.push_back(at);
+    if (!needs_no_write) return;
+    bytes_ -= bytes;
+    holes_.push_back(place->at);
+    index.erase(place);
+}
+
+RowBlocks DirtyRows::take() {
+    std::ranges::sort(holes_, std::greater{});
+    for (const std::uint32_t hole : holes_) {
+        if (hole + 1 != rows_.size()) rows_[hole] = std::move(rows_[rows_.size() - 1]);
+        rows_.pop_back();
+    }
+    holes_.clear();
+    history_index_.clear();
+    requests_index_.clear();
+    for (Index& index : other_indexes_) index.clear();
+    bytes_ = 0;
+    return std::exchange(rows_, RowBlocks());
+}
+
+DirtyRows::Index& DirtyRows::index_for(statemachine::Table table, std::uint64_t hash) {
+    if (table == statemachine::Table::history) return history_index_;
+    if (table == statemachine::Table::requests) return requests_index_;
+    // The hash table itself uses the highest and the lowest bits.
+    return other_indexes_[(hash >> 16U) % shard_count];
+}
+
+std::uint32_t DirtyRows::store(statemachine::Row&& row) {
+    if (holes_.empty()) {
+        rows_.push_back(std::move(row));
+        return static_cast<std::uint32_t>(rows_.size() - 1);
+    }
+    const std::uint32_t at = holes_.back();
+    holes_.pop_back();
+    rows_[at] = std::move(row);
+    return at;
+}
 
 void UnwrittenState::add(std::vector<statemachine::Row>&& rows, std::uint64_t cost, Turn& turn) {
     cost_ += cost;
@@ -15,7 +86,6 @@ void UnwrittenState::add(std::vector<statemachine::Row>&& rows, std::uint64_t co
 }
 
 StateBatch UnwrittenState::take_batch(const statemachine::Machine& machine) {
-    dirty_->merge_latest();
     StateBatch batch{.globals = machine.globals(), .bytes = dirty_->bytes()};
     batch.rows = dirty_->take();
     cost_ = 0;
@@ -28,6 +98,27 @@ StateBatch UnwrittenState::take_whole(const statemachine::Machine& machine) {
     batch.rows = {};
     for (auto& row : machine.unsorted_rows()) batch.rows.push_back(std::move(row));
     return batch;
+}
+
+std::vector<statemachine::Row> sort_rows(RowBlocks blocks, const std::function<void()>& between) {
+    using statemachine::Row;
+    constexpr std::size_t steps_between_calls = 1'024;
+    std::size_t steps = 0;
+    const auto step = [&] {
+        if (++steps % steps_between_calls == 0) between();
+    };
+
+    std::vector<Row> rows;
+    rows.reserve(blocks.size());
+    for (std::size_t at = 0; at < blocks.size(); ++at) {
+        step();
+        rows.push_back(std::move(blocks[at]));
+    }
+    std::sort(rows.begin(), rows.end(), [&step](const Row& one, const Row& other) {
+        step();
+        return one.key < other.key;
+    });
+    return rows;
 }
 
 }  // namespace gavel::core

@@ -4,10 +4,8 @@
 #include <utility>
 
 #include "base/manual_page.h"
-#include "daemon/config/options.h"
-#include "daemon/config/settings.h"
+#include "daemon/config/help_text.h"
 #include "daemon/recover/recover.h"
-#include "daemon/version.h"
 
 namespace gavel::daemon {
 namespace {

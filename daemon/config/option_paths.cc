@@ -12,7 +12,7 @@ namespace fs = std::filesystem;
 
 // A key or a token that was pasted in place of a path must not appear in a message.
 bool can_be_path(const std::string& text) {
-    return !text.empty() && text.find('\0') == std::string::npos && !tls::holds_pem(text) &&
+    return !text.empty() && !text.contains('\0') && !tls::holds_pem(text) &&
            tls::redact_secrets(text) == text;
 }
 
@@ -32,7 +32,7 @@ bool is_present(const fs::path& path, bool is_directory) {
 std::optional<std::string> environment_file_mistake(const GivenOption& given) {
     const std::string& text = given.text;
     if (given.source != OptionSource::environment) return std::nullopt;
-    if (text.find('\r') != std::string::npos) {
+    if (text.contains('\r')) {
         return "the value contains a carriage return; save the environment file with Unix line "
                "endings";
     }
@@ -58,10 +58,11 @@ Result<std::string, ConfigError> resolve_path(const GivenOption& given, const Pa
             given.source == OptionSource::file ? (bases.config_directory / text).string() : text};
 }
 
-Result<ResolvedPath, ConfigError> resolve_or_keep_path(const GivenOption& given,
-                                                       const PathBases& bases, bool is_directory) {
-    const auto resolved = resolve_path(given, bases);
-    if (resolved && *resolved == given.text) return ResolvedPath{.path = *resolved};
+Result<std::string, ConfigError> resolve_unambiguous_path(const GivenOption& given,
+                                                          const PathBases& bases,
+                                                          bool is_directory) {
+    auto resolved = resolve_path(given, bases);
+    if (!resolved || *resolved == given.text) return resolved;
 
     // The data directory's path is normalised before it is used, so the same is checked here.
     const auto as_used = [is_directory](const fs::path& path) {
@@ -69,27 +70,13 @@ Result<ResolvedPath, ConfigError> resolve_or_keep_path(const GivenOption& given,
     };
     std::error_code ignored;
     const fs::path literal = as_used(fs::absolute(given.text, ignored));
-    if (!is_present(literal, is_directory)) {
-        if (!resolved) return resolved.error();
-        return ResolvedPath{.path = *resolved};
+    if (!is_present(literal, is_directory) || literal == as_used(*resolved) ||
+        fs::equivalent(literal, as_used(*resolved), ignored)) {
+        return resolved;
     }
-    if (resolved && is_present(as_used(*resolved), is_directory)) {
-        if (literal == as_used(*resolved) || fs::equivalent(literal, as_used(*resolved), ignored)) {
-            return ResolvedPath{.path = *resolved};
-        }
-        return ConfigError{given.where + ": '" + given.text + "' is ambiguous: both " + *resolved +
-                           " and " + literal.string() +
-                           " exist, and gaveld 0.2.0 and earlier used the second; set the absolute "
-                           "path of the correct one"};
-    }
-    const std::string kept = "using " + literal.string() + ", as gaveld 0.2.0 and earlier did";
-    return ResolvedPath{.path = literal.string(),
-                        .notice = resolved
-                                      ? given.where + ": " + kept + ", because " + *resolved +
-                                            (is_directory ? " holds no data" : " does not exist") +
-                                            "; set an absolute path"
-                                      : resolved.error().what + ". For now " + kept +
-                                            "; move it when you correct the value"};
+    return ConfigError{given.where + ": '" + given.text + "' is ambiguous: it means " + *resolved +
+                       ", but gaveld 0.2.0 and earlier used " + literal.string() +
+                       ", which exists; set the absolute path of the correct one"};
 }
 
 }  // namespace gavel::daemon

@@ -26,11 +26,6 @@ struct PathBases {
     std::filesystem::path config_directory{};  // This path is absolute.
 };
 
-struct ResolvedPath {
-    std::string path{};
-    std::optional<std::string> notice{};  // This is a warning for the operator.
-};
-
 // Explains quotes or a carriage return that an environment file has left in a value.
 std::optional<std::string> environment_file_mistake(const GivenOption& given);
 
@@ -38,10 +33,11 @@ std::optional<std::string> environment_file_mistake(const GivenOption& given);
 // directory. A text that cannot be a path is returned unchanged, for the option to reject.
 Result<std::string, ConfigError> resolve_path(const GivenOption& given, const PathBases& bases);
 
-// Like resolve_path(), but protects members that were set up with 0.2.0 or earlier. Those versions
-// took every path literally and relative to the working directory. If something exists only there,
-// it stays in use, with a notice. If both places exist and differ, the result is an error.
-Result<ResolvedPath, ConfigError> resolve_or_keep_path(const GivenOption& given,
-                                                       const PathBases& bases, bool is_directory);
+// Like resolve_path(), but rejects the option if something else exists at its literal path. Version
+// 0.2.0 and earlier took every path literally and relative to the working directory, so a member
+// could otherwise start empty next to its data.
+Result<std::string, ConfigError> resolve_unambiguous_path(const GivenOption& given,
+                                                          const PathBases& bases,
+                                                          bool is_directory);
 
 }  // namespace gavel::daemon

@@ -12,9 +12,8 @@
 #include "api/options.h"
 #include "base/address.h"
 #include "base/result.h"
-#include "daemon/access/access_config.h"
+#include "daemon/config/security_options.h"
 #include "daemon/logging/log.h"
-#include "daemon/tls/tls_config.h"
 #include "daemon/undecodable.h"
 #include "paxos/messages.h"
 #include "paxos/options.h"
@@ -34,8 +33,6 @@ struct Options {
     std::optional<std::string> join_as{};  // None: as it was registered, and else a voter.
     bool begins_by_clock = true;  // A cluster that this member founds; false: at revision 1.
 
-    // Warnings about the options, which the start reports once the log format is known.
-    std::vector<std::string> notices{};
     std::string host_name{};  // Of this machine; no option.
     // A start that can never succeed exits with 78. Released scripts expect 1, so the unit asks.
     bool has_distinct_exit_codes = false;

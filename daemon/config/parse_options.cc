@@ -1,5 +1,6 @@
 #include "daemon/config/parse_options.h"
 
+#include <absl/strings/ascii.h>
 #include <fnmatch.h>
 #include <unistd.h>
 
@@ -13,10 +14,10 @@
 
 #include "base/command_line.h"
 #include "base/text_format.h"
+#include "base/utf8.h"
+#include "daemon/config/help_text.h"
 #include "daemon/config/option_paths.h"
 #include "daemon/config/settings.h"
-#include "daemon/config/tls_settings.h"
-#include "daemon/version.h"
 #include "statemachine/levels.h"
 #include "statemachine/limits.h"
 #include "tls/pem.h"
@@ -31,10 +32,8 @@ using Given = GivenOption;
 using GivenTexts = std::map<std::string, Given>;
 
 std::string variable_of(const std::string& name) {
-    std::string variable(variable_prefix);
-    for (const char c : name) {
-        variable += c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
-    }
+    std::string variable = std::string(variable_prefix) + absl::AsciiStrToUpper(name);
+    std::ranges::replace(variable, '-', '_');
     return variable;
 }
 
@@ -64,14 +63,13 @@ Examples:
   # Run a single-member cluster on the loopback interface.
   gaveld --data-dir data
 
-  # Run the first of three members on a trusted network.
-  gaveld --name n1 --data-dir /var/lib/gavel --insecure-listen \
-      --listen 10.0.0.1:7400 --peer-listen 10.0.0.1:7500 \
-      --initial-cluster n1=10.0.0.1:7500,n2=10.0.0.2:7500,n3=10.0.0.3:7500
+  # Write the files of three members with TLS and access control, and run the first.
+  gavel init prod n1=gavel1.example n2=gavel2.example n3=gavel3.example
+  gaveld --config prod/hosts/n1/gaveld.toml --data-dir /var/lib/gavel
 
   # Add a fourth member to that cluster.
-  gaveld --name n4 --data-dir /var/lib/gavel --insecure-listen \
-      --listen 10.0.0.4:7400 --peer-listen 10.0.0.4:7500 --join http://10.0.0.1:7400
+  gavel --cluster prod member init n4=gavel4.example
+  gaveld --config prod/hosts/n4/gaveld.toml --data-dir /var/lib/gavel
 
   # Validate a configuration file.
   gaveld --config /etc/gavel/gaveld.toml --check-config
@@ -88,13 +86,13 @@ Result<CommandLine, ConfigError> parse_arguments(std::span<const std::string> ar
         if (setting.is_switch()) {
             app.add_flag("--" + setting.name + "{true}", texts[setting.name], setting.help);
         } else {
-            app.add_option("--" + setting.name, texts[setting.name])->type_name(setting.type);
+            app.add_option("--" + setting.name, texts[setting.name])->type_name(setting.value.type);
         }
     }
     app.add_option("--config", line.config)->type_name("FILE");
     app.add_flag("--print-config", line.print_config);
     app.add_flag("--check-config", line.check_config);
-    app.set_version_flag("--version", "gaveld " + std::string(version()) + " (format level " +
+    app.set_version_flag("--version", "gaveld " GAVEL_VERSION " (format level " +
                                           std::to_string(statemachine::newest_level) + ")");
     try {
         parse_command_line(app, arguments);
@@ -132,10 +130,13 @@ Result<GivenTexts, ConfigError> read_environment(const Environment& environment)
 
     GivenTexts given;
     for (const auto& [variable, text] : environment) {
-        if (!variable.starts_with(variable_prefix) || text.empty()) continue;
+        if (!variable.starts_with(variable_prefix)) continue;
         const auto known = names.find(variable);
         if (known == names.end() && is_of_a_service(variable, text)) continue;
         if (known == names.end()) return ConfigError{variable + ": unknown option"};
+        // It usually comes from a template with a missing value, and the default may be unsafe.
+        if (text.find_first_not_of(" \t") == std::string::npos)
+            return ConfigError{variable + " is empty: give it a value, or unset it"};
         given[known->second] = {text, variable, OptionSource::environment};
     }
     return given;
@@ -158,12 +159,12 @@ std::optional<std::string> text_of_toml(const toml::node& node) {
     return joined;
 }
 
-// With or without a byte-order mark, one of its first four bytes is 0.
-bool is_utf16(const std::string& path) {
-    std::string start(4, ' ');
-    std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start));
-    const auto zeros = std::ranges::count(start, '\0');
-    return zeros == 1 || zeros == 2;
+// Reads a limited amount, because the path may name a device or a large file by mistake.
+bool begins_as_utf8(const std::string& path) {
+    std::string start(1U << 20U, '\0');
+    std::ifstream file(path, std::ios::binary);
+    start.resize(static_cast<std::size_t>(file.read(start.data(), std::ssize(start)).gcount()));
+    return as_utf8(start).has_value();
 }
 
 // The parser takes an unquoted string for a malformed number or time, and reports that instead.
@@ -201,7 +202,7 @@ Result<GivenTexts, ConfigError> read_file(const std::string& path) {
     try {
         table = toml::parse_file(path);
     } catch (const toml::parse_error& error) {
-        if (is_utf16(path)) return ConfigError{path + ": is encoded in UTF-16; save it as UTF-8"};
+        if (!begins_as_utf8(path)) return ConfigError{path + ": " + not_utf8_text};
         const auto at = error.source().begin;
         return ConfigError{
             path + (at ? ":" + std::to_string(at.line) : "") + ": " +
@@ -306,6 +307,11 @@ Result<void, ConfigError> check_together(const Options& options) {
     if (!options.access.first_token_file.empty() && !options.access.is_required) {
         return ConfigError{"--first-token-file requires --require-access"};
     }
+    if (options.access.first_token_digest &&
+        (!options.access.is_required || !options.access.first_token_file.empty())) {
+        return ConfigError{
+            "--first-token-digest requires --require-access, and excludes --first-token-file"};
+    }
     if (!options.access.join_token_file.empty() && !options.joins_by_tls &&
         !std::ranges::all_of(options.join, is_loopback)) {
         return ConfigError{
@@ -322,11 +328,11 @@ std::string toml_string(const std::string& text) {
 }
 
 // In the form of the file that --config reads.
-std::string render_config(const Options& options, const GivenTexts& given, const Given& config) {
+std::string render_config(Options options, const GivenTexts& given, const Given& config) {
     std::ostringstream out;
     if (!config.text.empty()) out << "# read " << config.text << " (" << config.where << ")\n";
-    for (const auto& setting : settings()) {
-        std::string text = setting.show(options);
+    for (const auto& setting : settings_of(options)) {
+        std::string text = setting.value.show();
         // In a file, a relative path would no longer refer to the working directory.
         std::error_code ignored;
         if (setting.is_path() && !text.empty())
@@ -345,11 +351,11 @@ std::string render_config(const Options& options, const GivenTexts& given, const
 }
 
 Result<void, ConfigError> set_all(const GivenTexts& given, Options& options) {
-    for (const auto& setting : settings()) {
+    for (const auto& setting : settings_of(options)) {
         const auto found = given.find(setting.name);
         if (found == given.end()) continue;
         const auto& [text, where, source] = found->second;
-        if (const auto wrong = setting.set(options, text)) {
+        if (const auto wrong = setting.value.set(text)) {
             const bool may_be_a_key = tls::holds_pem(text);
             return ConfigError{
                 where + ": '" + (may_be_a_key ? "-----BEGIN…" : text) +
@@ -362,7 +368,7 @@ Result<void, ConfigError> set_all(const GivenTexts& given, Options& options) {
 // Resolves the paths in `options`. Those that `stronger` overrides will not be used, so the file
 // system is not consulted for them.
 Result<void, ConfigError> resolve_paths(GivenTexts& options, const GivenTexts& stronger,
-                                        const PathBases& bases, std::vector<std::string>& notices) {
+                                        const PathBases& bases) {
     for (auto& [name, given] : options) {
         const Setting* setting = find_setting(name);
         if (setting == nullptr || !setting->is_path()) continue;
@@ -373,10 +379,9 @@ Result<void, ConfigError> resolve_paths(GivenTexts& options, const GivenTexts& s
             if (path) given.text = *path;
             continue;
         }
-        const auto resolved = resolve_or_keep_path(given, bases, setting->is_directory());
+        const auto resolved = resolve_unambiguous_path(given, bases, setting->is_directory());
         if (!resolved) return resolved.error();
-        given.text = resolved->path;
-        if (resolved->notice) notices.push_back(*resolved->notice);
+        given.text = *resolved;
     }
     return {};
 }
@@ -413,12 +418,10 @@ Result<Invocation, ConfigError> parse_options(std::span<const std::string> argum
     }
     if (config.text.empty()) config = standard_config(environment);
     Invocation invocation{.only_checks = line->check_config};
-    std::vector<std::string>& notices = invocation.options.notices;
     PathBases bases{.home = value_in(environment, "HOME")};
-    const auto config_path = resolve_or_keep_path(config, bases, false);
+    const auto config_path = resolve_unambiguous_path(config, bases, false);
     if (!config_path) return config_path.error();
-    if (config_path->notice) notices.push_back(*config_path->notice);
-    config.text = config_path->path;
+    config.text = *config_path;
     std::error_code ignored;
     // Links are resolved, so that `..` has one meaning. The file itself may be a link into a
     // directory that is replaced, as in a Kubernetes ConfigMap.
@@ -427,12 +430,10 @@ Result<Invocation, ConfigError> parse_options(std::span<const std::string> argum
         bases.config_directory = std::move(real);
 
     GivenTexts given = line->given;  // What is there already stays: insert() replaces nothing.
-    if (const auto resolved = resolve_paths(given, {}, bases, notices); !resolved)
-        return resolved.error();
+    if (const auto resolved = resolve_paths(given, {}, bases); !resolved) return resolved.error();
     // What is given elsewhere, too, and so does not count, is checked all the same.
     const auto add = [&](GivenTexts weaker) {
-        if (auto resolved = resolve_paths(weaker, given, bases, notices); !resolved)
-            return resolved;
+        if (auto resolved = resolve_paths(weaker, given, bases); !resolved) return resolved;
         Options unused;
         given.insert(weaker.begin(), weaker.end());
         return set_all(weaker, unused);

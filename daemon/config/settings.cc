@@ -2,26 +2,19 @@
 
 #include <algorithm>
 #include <array>
-#include <type_traits>
 
 #include "api/durations.h"
 #include "api/names.h"
 #include "api/server/door.h"
-#include "base/text_format.h"
-#include "daemon/config/access_settings.h"
-#include "daemon/config/consul_settings.h"
-#include "daemon/config/tls_settings.h"
+#include "base/append_all.h"
 #include "daemon/peers/frame.h"
 #include "daemon/startup/bootstrap.h"
-#include "net/local_socket.h"
+#include "net/sockets.h"
 #include "persistence/folder.h"
 #include "statemachine/limits.h"
 
 namespace gavel::daemon {
 namespace {
-
-using Error = std::optional<std::string>;
-using std::chrono::milliseconds;
 
 struct Unit {
     std::string_view name;
@@ -52,111 +45,99 @@ std::string show_bytes(std::uint64_t bytes) {
     return "0B";
 }
 
-std::string between(const std::string& low, const std::string& high) {
-    return "from " + low + " to " + high;
+std::optional<std::uint64_t> milliseconds_from(std::string_view text) {
+    const auto duration = api::parse_duration(text);
+    return duration ? std::optional<std::uint64_t>(duration->count()) : std::nullopt;
 }
 
-std::string with_range(std::string help, const std::string& low, const std::string& high) {
-    return std::move(help) + " Range: " + low + " to " + high + '.';
-}
+// The notation of a numeric option.
+struct Quantity {
+    const char* type;
+    const char* noun;
+    const char* example;
+    std::optional<std::uint64_t> (*parse)(std::string_view);
+    std::string (*show)(std::uint64_t);
+};
+constexpr Quantity as_count{"N", "a number", "", parse_integer<std::uint64_t>,
+                            [](std::uint64_t count) { return std::to_string(count); }};
+constexpr Quantity as_bytes{"SIZE", "a size", ", such as 64MiB", bytes_from, show_bytes};
+constexpr Quantity as_milliseconds{
+    "DURATION", "a duration", ", such as 250ms or 2m", milliseconds_from,
+    [](std::uint64_t count) { return api::format_duration(std::chrono::milliseconds(count)); }};
 
-// A field of Options, which may stand within its `http`.
+// The field is an integer or std::chrono::milliseconds.
 template <class Field>
-using Get = Field& (*)(Options&);
+Binding bind_number(Field& field, Quantity quantity, std::uint64_t low, std::uint64_t high) {
+    const std::string range = quantity.show(low) + " to " + quantity.show(high);
+    const auto set = [=, &field](const std::string& text) -> OptionError {
+        const auto number = quantity.parse(text);
+        if (!number || *number < low || *number > high)
+            return std::string("expected ") + quantity.noun + " from " + range + quantity.example;
+        field = static_cast<Field>(*number);
+        return std::nullopt;
+    };
+    const auto show = [&field, quantity] {
+        return quantity.show(static_cast<std::uint64_t>(field / Field{1}));
+    };
+    return {quantity.type, set, show, " Range: " + range + '.'};
+}
 
+// The field is an Address, or an optional one.
 template <class Field>
-const Field& read(Get<Field> get, const Options& options) {
-    return get(const_cast<Options&>(options));  // Only read.
+Binding bind_address(Field& field) {
+    const auto set = [&field](const std::string& text) -> OptionError {
+        const auto parsed = parse_address(text);
+        if (!parsed) return parsed.error().what;
+        field = *parsed;
+        return std::nullopt;
+    };
+    const auto show = [&field] {
+        const std::optional<Address>& address = field;
+        return address ? to_string(*address) : "";
+    };
+    return {"HOST:PORT", set, show};
 }
 
-template <class Number>
-Setting count(std::string name, std::string help, Get<Number> get, Number low, Number high) {
-    return {.name = std::move(name),
-            .type = "N",
-            .help = with_range(std::move(help), std::to_string(low), std::to_string(high)),
-            .set = [get, low, high](Options& options, const std::string& text) -> Error {
-                const auto number = parse_integer<Number>(text);
-                if (!number || *number < low || *number > high) {
-                    return "expected a number " +
-                           between(std::to_string(low), std::to_string(high));
-                }
-                get(options) = *number;
-                return std::nullopt;
-            },
-            .show = [get](const Options& o) { return std::to_string(read(get, o)); }};
+OptionError check_member_name(const std::string& text) {
+    if (is_member_name(text)) return std::nullopt;
+    return "expected 1 to 63 characters from a-z, 0-9 and '-'";
 }
 
-Setting size(std::string name, std::string help, Get<std::uint64_t> get, std::uint64_t low,
-             std::uint64_t high) {
-    return {.name = std::move(name),
-            .type = "SIZE",
-            .help = with_range(std::move(help), show_bytes(low), show_bytes(high)),
-            .set = [get, low, high](Options& options, const std::string& text) -> Error {
-                const auto bytes = bytes_from(text);
-                if (!bytes || *bytes < low || *bytes > high) {
-                    return "expected a size " + between(show_bytes(low), show_bytes(high)) +
-                           ", such as 64MiB";
-                }
-                get(options) = *bytes;
-                return std::nullopt;
-            },
-            .show = [get](const Options& o) { return show_bytes(read(get, o)); }};
+OptionError check_cluster_token(const std::string& text) {
+    return text.size() <= 256 ? OptionError() : "expected at most 256 bytes";
 }
 
-// `Ms` is the type of the option: milliseconds, or a plain number of them.
-template <class Ms = milliseconds>
-Setting duration(std::string name, std::string help, std::type_identity_t<Get<Ms>> get,
-                 milliseconds low, milliseconds high) {
-    return {
-        .name = std::move(name),
-        .type = "DURATION",
-        .help = with_range(std::move(help), api::format_duration(low), api::format_duration(high)),
-        .set = [get, low, high](Options& options, const std::string& text) -> Error {
-            const auto value = api::parse_duration(text);
-            if (!value || *value < low || *value > high) {
-                return "expected a duration " +
-                       between(api::format_duration(low), api::format_duration(high)) +
-                       ", such as 250ms or 2m";
-            }
-            get(options) = static_cast<Ms>(value->count());
-            return std::nullopt;
-        },
-        .show =
-            [get](const Options& o) { return api::format_duration(milliseconds(read(get, o))); }};
+OptionError check_cluster_name(const std::string& text) {
+    if (text.size() <= 64 && !api::check_label(text)) return std::nullopt;
+    return "expected one line of at most 64 bytes of UTF-8";
 }
 
-Setting address(std::string name, std::string help, Get<Address> get) {
-    return {.name = std::move(name),
-            .type = "HOST:PORT",
-            .help = std::move(help),
-            .set = [get](Options& options, const std::string& text) -> Error {
-                const auto parsed = parse_address(text);
-                if (parsed.has_error()) return parsed.error().what;
-                get(options) = *parsed;
-                return std::nullopt;
-            },
-            .show = [get](const Options& o) { return to_string(read(get, o)); }};
-}
-
-Error set_name(Options& options, const std::string& text) {
-    if (!is_member_name(text)) return "expected 1 to 63 characters from a-z, 0-9 and '-'";
-    options.name = text;
+OptionError check_datacenter(const std::string& text) {
+    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789-_";
+    if (text.empty() || text.size() > 64 || text.find_first_not_of(letters) != std::string::npos)
+        return "expected 1 to 64 characters from a-z, 0-9, '-' and '_'";
     return std::nullopt;
 }
 
-Error set_socket(Options& options, const std::string& text) {
-    const bool is_path = text.starts_with('/') && text.size() <= net::socket_path_bytes_max &&
-                         text.find('\0') == std::string::npos;
-    if (!text.empty() && !is_path) {
-        return "expected an absolute path of up to " + std::to_string(net::socket_path_bytes_max) +
-               " bytes";
+bool is_host_name(const std::string& name) { return parse_address(name + ":1").has_value(); }
+
+// `lead` is the part of the expected form that precedes the path.
+OptionError check_socket_path(std::string_view path, const std::string& lead) {
+    if (path.starts_with('/') && path.size() <= net::socket_path_bytes_max &&
+        !path.contains('\0')) {
+        return std::nullopt;
     }
+    return "expected " + lead + "an absolute path of up to " +
+           std::to_string(net::socket_path_bytes_max) + " bytes";
+}
+
+OptionError set_socket(Options& options, const std::string& text) {
     options.socket = text;
     options.is_socket_given = true;
-    return std::nullopt;
+    return text.empty() ? std::nullopt : check_socket_path(text, "");
 }
 
-Error set_initial_cluster(Options& options, const std::string& text) {
+OptionError set_initial_cluster(Options& options, const std::string& text) {
     const std::string plain = join_list(split_list(text), ",");
     const auto members = parse_initial_cluster(plain);
     if (members.has_error()) return members.error().what;
@@ -164,7 +145,7 @@ Error set_initial_cluster(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
-Error set_join(Options& options, const std::string& text) {
+OptionError set_join(Options& options, const std::string& text) {
     constexpr const char* form =
         "expected up to 32 comma-separated URLs, either all http://HOST:PORT or all "
         "https://HOST:PORT";
@@ -176,17 +157,18 @@ Error set_join(Options& options, const std::string& text) {
         options.joins_by_tls = url->is_secure;
         options.join.push_back(url->address);
     }
-    return options.join.empty() ? form : Error{};
+    return options.join.empty() ? form : OptionError{};
 }
 
 std::string show_join(const Options& options) {
     std::vector<std::string> urls;
+    urls.reserve(options.join.size());
     for (const Address& each : options.join)
         urls.push_back(to_string(ClientUrl{each, options.joins_by_tls}));
     return join_list(urls, ",");
 }
 
-Error set_peer_addresses(Options& options, const std::string& text) {
+OptionError set_peer_addresses(Options& options, const std::string& text) {
     options.peer_addresses.clear();
     for (const std::string& entry : split_list(text)) {
         const auto one = parse_initial_cluster(entry);
@@ -208,46 +190,22 @@ Error set_peer_addresses(Options& options, const std::string& text) {
 
 std::string show_peer_addresses(const Options& options) {
     std::vector<std::string> entries;
+    entries.reserve(options.peer_addresses.size());
     for (const auto& [name, at] : options.peer_addresses)
         entries.push_back(name + '=' + to_string(at));
     return join_list(entries, ",");
 }
 
-Error set_join_as(Options& options, const std::string& text) {
-    if (text != "voter" && text != "learner") return "expected voter or learner";
-    options.join_as = text;
-    return std::nullopt;
-}
-
-Error set_first_revision(Options& options, const std::string& text) {
-    if (text != "clock" && text != "1") return "expected clock or 1";
-    options.begins_by_clock = text == "clock";
-    return std::nullopt;
-}
-
-Error set_cluster_token(Options& options, const std::string& text) {
-    if (text.size() > 256) return "expected at most 256 bytes";
-    options.cluster_token = text;
-    return std::nullopt;
-}
-
-Error set_cluster_name(Options& options, const std::string& text) {
-    if (text.size() > 64 || api::check_label(text))
-        return "expected one line of at most 64 bytes of UTF-8";
-    options.http.cluster_name = text;
-    return std::nullopt;
-}
-
-Error set_alpha(Options& options, const std::string& text) {
+OptionError set_alpha(Options& options, const std::string& text) {
     const auto number = parse_integer(text);
     if (!number || *number < 1 || *number > alpha_max) {
         return "expected a number from 1 to " + std::to_string(alpha_max);
     }
-    options.alpha = *number;
+    options.alpha = number;
     return std::nullopt;
 }
 
-Error set_learner_mode(Options& options, const std::string& text) {
+OptionError set_learner_mode(Options& options, const std::string& text) {
     using Kind = paxos::LearnerMode::Kind;
     constexpr std::string_view set = "set:";
     if (text == "leader" || text == "broadcast") {
@@ -276,14 +234,7 @@ std::string show_learner_mode(const Options& options) {
     return "leader";
 }
 
-Error set_peer_advertise(Options& options, const std::string& text) {
-    const auto parsed = parse_address(text);
-    if (parsed.has_error()) return parsed.error().what;
-    options.peer_advertise = *parsed;
-    return std::nullopt;
-}
-
-Error set_advertise(Options& options, const std::string& text) {
+OptionError set_advertise(Options& options, const std::string& text) {
     const auto url = parse_client_url(text);
     if (text.size() > statemachine::label_bytes_max || !url) {
         return "expected http://HOST:PORT or https://HOST:PORT";
@@ -294,33 +245,14 @@ Error set_advertise(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
-Error set_data_dir(Options& options, const std::string& text) {
-    if (text.find('\0') != std::string::npos) return "expected a path";
+OptionError set_data_dir(Options& options, const std::string& text) {
+    if (text.contains('\0')) return "expected a path";
     // Behind a link, ".." would lead the stores to one place and everything else to another.
     options.data_dir = persistence::plain(text);
     return std::nullopt;
 }
 
-Error set_hosts(Options& options, const std::string& text) {
-    const auto names = split_list(text);
-    for (const auto& name : names) {
-        if (parse_address(name + ":1").has_error()) return "expected comma-separated host names";
-    }
-    options.http.hosts = names;
-    return std::nullopt;
-}
-
-Error set_origins(Options& options, const std::string& text) {
-    const auto origins = split_list(text);
-    if (!std::ranges::all_of(origins, api::is_origin)) {
-        return "expected comma-separated origins such as https://ui.example or "
-               "http://localhost:3000";
-    }
-    options.http.origins = origins;
-    return std::nullopt;
-}
-
-Error set_skip_slots(Options& options, const std::string& text) {
+OptionError set_skip_slots(Options& options, const std::string& text) {
     const auto slots = parse_slots(text);
     if (!slots) {
         return "expected comma-separated slot numbers, at most " +
@@ -330,311 +262,255 @@ Error set_skip_slots(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
-Error set_log_format(Options& options, const std::string& text) {
-    options.log_format = log::format_from(text);
-    return options.log_format ? Error{} : "expected text, json or journal";
+OptionError set_consul_listen(Options& options, const std::string& text) {
+    options.consul_listen.reset();
+    options.consul_socket.clear();
+    if (text.empty()) return std::nullopt;
+    if (!text.starts_with("unix:") || parse_address(text))
+        return bind_address(options.consul_listen).set(text);
+    // Consul's own configuration spells the address as unix://PATH.
+    options.consul_socket = text.substr(text.starts_with("unix://") ? 7 : 5);
+    return check_socket_path(options.consul_socket, "unix: followed by ");
 }
 
-Error set_log_level(Options& options, const std::string& text) {
-    const auto level = log::level_from(text);
-    if (!level) return "expected debug, info, warning or error";
-    options.log_level = *level;
+std::string show_consul_listen(const Options& options) {
+    if (!options.consul_socket.empty()) return "unix:" + options.consul_socket;
+    return options.consul_listen ? to_string(*options.consul_listen) : "";
+}
+
+OptionError set_consul_ttl_min(Options& options, const std::string& text) {
+    using std::chrono::seconds;
+    const auto ttl = api::parse_duration(text);
+    if (!ttl || *ttl < seconds(1) || *ttl > seconds(3'600) || ttl->count() % 1'000 != 0)
+        return "expected whole seconds from 1s to 1h";
+    options.http.consul.session_ttl_min = std::chrono::floor<seconds>(*ttl);
     return std::nullopt;
 }
 
-Error set_insecure_listen(Options& options, const std::string& text) {
-    if (text != "true" && text != "false") return "expected true or false";
-    options.insecure_listen = text == "true";
-    return std::nullopt;
-}
-
-Error set_log_traces(Options& options, const std::string& text) {
-    if (text != "true" && text != "false") return "expected true or false";
-    options.logs_traces = text == "true";
-    return std::nullopt;
-}
-
-std::vector<Setting> identity_settings() {
+std::vector<Setting> identity_settings(Options& o) {
     return {
-        {"name", "NAME",
+        {"name",
          "Name of this member: 1 to 63 characters from a-z, 0-9 and '-'. It is stored at the first "
          "start. If it is omitted with --initial-cluster, the host name selects the entry.",
-         set_name, [](const Options& o) { return o.name.value_or(std::string(name_default)); }},
-        {"initial-cluster", "NAME=HOST:PORT,…",
+         bind_text("NAME", o.name, check_member_name, name_default)},
+        {"initial-cluster",
          "Names and peer addresses of the 1 to 7 initial members of a new cluster. Use the same "
          "list on each of them. Default: a single-member cluster.",
-         set_initial_cluster, [](const Options& o) { return o.initial_cluster.value_or(""); }},
-        {"join", "URL,…",
+         {"NAME=HOST:PORT,…", with_field(o, set_initial_cluster),
+          [&o] { return o.initial_cluster.value_or(""); }}},
+        {"join",
          "Client URLs of up to 32 members of a running cluster. A member with an empty data "
          "directory joins through the first one that responds.",
-         set_join, show_join},
-        {"join-as", "voter|learner",
+         {"URL,…", with_field(o, set_join), with_field(o, show_join)}},
+        {"join-as",
          "Role that a joining member takes once it has caught up. A member added with gavel member "
          "add --voter always becomes a voter. Default: voter, unless the member was added as a "
          "learner.",
-         set_join_as, [](const Options& o) { return o.join_as.value_or(""); }},
-        {"cluster-token", "TEXT",
+         bind_choice(o.join_as, {{"voter", "voter"}, {"learner", "learner"}})},
+        {"cluster-token",
          "Text of up to 256 bytes that distinguishes clusters with the same initial members. It is "
          "not a credential. Default: empty.",
-         set_cluster_token, [](const Options& o) { return o.cluster_token.value_or(""); }},
-        {"cluster-name", "TEXT",
+         bind_text("TEXT", o.cluster_token, check_cluster_token)},
+        {"cluster-name",
          "Name of the cluster in the web UI, such as production. Up to 64 bytes; it may change at "
          "any start. Default: none.",
-         set_cluster_name, [](const Options& o) { return o.http.cluster_name; }},
-        {"first-revision", "clock|1",
+         bind_text("TEXT", o.http.cluster_name, check_cluster_name)},
+        {"first-revision",
          "Where the revisions, fencing tokens and session IDs of a new cluster start. clock "
          "derives the number from the current time. 1 on any initial member gives short numbers, "
          "which may repeat those of an earlier cluster. It has no effect on an existing cluster.",
-         set_first_revision,
-         [](const Options& o) { return std::string(o.begins_by_clock ? "clock" : "1"); }},
-        {"alpha", "N",
+         bind_choice(o.begins_by_clock, {{"clock", true}, {"1", false}})},
+        {"alpha",
          "Maximum number of commands being replicated at once (the pipeline window). It must be "
          "the same on all initial members and cannot be changed later. Range: 1 to 4096.",
-         set_alpha,
-         [](const Options& o) { return std::to_string(o.alpha.value_or(alpha_default)); }},
-        {"data-dir", "DIR",
+         {"N", with_field(o, set_alpha),
+          [&o] { return std::to_string(o.alpha.value_or(alpha_default)); }}},
+        {"data-dir",
          "Directory for this member's replicated log and state. Default: $STATE_DIRECTORY, "
          "otherwise $XDG_STATE_HOME/gavel, otherwise ~/.local/state/gavel.",
-         set_data_dir, [](const Options& o) { return o.data_dir.string(); }},
+         {"DIR", with_field(o, set_data_dir), [&o] { return o.data_dir.string(); }}},
     };
 }
 
-std::vector<Setting> network_settings() {
+std::vector<Setting> network_settings(Options& o) {
     return {
-        address("listen", "Address to listen on for clients and the web UI.",
-                [](Options& o) -> Address& { return o.listen; }),
-        {"socket", "PATH",
+        {"listen", "Address to listen on for clients and the web UI.", bind_address(o.listen)},
+        {"socket",
          "Absolute path, up to 107 bytes, of a Unix socket for local clients. Enabling access "
          "control requires it. An empty value as a flag or in the file disables it. Default: "
          "gaveld.sock in $RUNTIME_DIRECTORY if that directory is named gavel, otherwise none.",
-         set_socket, [](const Options& o) { return o.socket; }},
-        address("peer-listen", "Address to listen on for other members.",
-                [](Options& o) -> Address& { return o.peer_listen; }),
-        {"advertise", "URL",
+         {"PATH", with_field(o, set_socket), [&o] { return o.socket; }}},
+        {"peer-listen", "Address to listen on for other members.", bind_address(o.peer_listen)},
+        {"advertise",
          "URL at which clients reach this member, as shown in the member list. Default: the "
          "address of --listen, with https:// if --tls is require and http:// otherwise.",
-         set_advertise, [](const Options& o) { return o.advertise; }},
-        {"peer-advertise", "HOST:PORT",
+         {"URL", with_field(o, set_advertise), [&o] { return o.advertise; }}},
+        {"peer-advertise",
          "Address at which other members reach this member. It is stored in the data directory. "
          "Default: this member's address in --initial-cluster, otherwise --peer-listen.",
-         set_peer_advertise,
-         [](const Options& o) { return o.peer_advertise ? to_string(*o.peer_advertise) : ""; }},
-        {"peer-addresses", "NAME=HOST:PORT,…",
+         bind_address(o.peer_advertise)},
+        {"peer-addresses",
          "New peer addresses of up to 32 members that have moved. Default: none.",
-         set_peer_addresses, show_peer_addresses},
-        {"insecure-listen", "",
+         {"NAME=HOST:PORT,…", with_field(o, set_peer_addresses),
+          with_field(o, show_peer_addresses)}},
+        {"insecure-listen",
          "Allow listening on non-loopback addresses without TLS and authentication. Use it only on "
-         "a trusted network.",
-         set_insecure_listen,
-         [](const Options& o) { return std::string(o.insecure_listen ? "true" : "false"); }},
-        {"hosts", "NAME,…",
-         "Additional host names accepted in the Host header. IP addresses, localhost and the names "
-         "in --listen and --advertise are always accepted. Without this option, only loopback "
-         "listeners and the Unix socket check the header; with it, every listener does.",
-         set_hosts, [](const Options& o) { return join_list(o.http.hosts, ","); }},
-        {"origins", "ORIGIN,…",
+         "a trusted network. Each such listener raises the alarm listener-open.",
+         bind_switch(o.insecure_listen)},
+        {"hosts",
+         "Additional host names accepted in the Host header. IP addresses, localhost, this host's "
+         "name and the names in the members' addresses are always accepted. TLS connections from "
+         "other hosts are checked only if this option is set.",
+         bind_list("NAME,…", o.http.hosts, is_host_name, "expected comma-separated host names")},
+        {"origins",
          "Origins of web sites that may call the API from a browser (CORS), such as "
          "https://ui.example. Default: none.",
-         set_origins, [](const Options& o) { return join_list(o.http.origins, ","); }},
+         bind_list("ORIGIN,…", o.http.origins, api::is_origin,
+                   "expected comma-separated origins such as https://ui.example or "
+                   "http://localhost:3000")},
     };
 }
 
-std::vector<Setting> logging_settings() {
+std::vector<Setting> logging_settings(Options& o) {
+    using enum log::Format;
+    using enum log::Level;
     return {
-        {"log-format", "text|json|journal",
-         "Format of log messages. Default: detected from where standard error goes.",
-         set_log_format,
-         [](const Options& o) {
-             return std::string(o.log_format ? to_string(*o.log_format) : "");
-         }},
-        {"log-level", "LEVEL",
+        {"log-format", "Format of log messages. Default: detected from where standard error goes.",
+         bind_enum(o.log_format, {text, json, journal})},
+        {"log-level",
          "Minimum level of log messages: debug, info, warning or error. debug includes an access "
          "log. SIGHUP applies a change.",
-         set_log_level, [](const Options& o) { return std::string(to_string(o.log_level)); }},
-        {"log-traces", "", "Log each request whose traceparent header marks it as sampled.",
-         set_log_traces,
-         [](const Options& o) { return std::string(o.logs_traces ? "true" : "false"); }},
+         with_type("LEVEL", bind_enum(o.log_level, {debug, info, warning, error}))},
+        {"log-traces", "Log each request whose traceparent header marks it as sampled.",
+         bind_switch(o.logs_traces)},
     };
 }
 
-std::vector<Setting> replication_settings() {
+std::vector<Setting> replication_settings(Options& o) {
     return {
-        duration<std::uint64_t>(
-            "heartbeat", "Interval between leader heartbeats.",
-            [](Options& o) -> std::uint64_t& { return o.protocol.heartbeat_ms; }, milliseconds(10),
-            milliseconds(10'000)),
-        duration<std::uint64_t>(
-            "election-timeout",
-            "Time without contact from the leader before a leader election starts. It must be at "
-            "least twice --heartbeat.",
-            [](Options& o) -> std::uint64_t& { return o.protocol.election_timeout_ms; },
-            milliseconds(50), milliseconds(60'000)),
-        {"learner-mode", "leader|broadcast|set:K",
+        {"heartbeat", "Interval between leader heartbeats.",
+         bind_number(o.protocol.heartbeat_ms, as_milliseconds, 10, 10'000)},
+        {"election-timeout",
+         "Time without contact from the leader before a leader election starts. It must be at "
+         "least twice --heartbeat.",
+         bind_number(o.protocol.election_timeout_ms, as_milliseconds, 50, 60'000)},
+        {"learner-mode",
          "Which members the voters notify of accepted commands while this member is the leader. "
          "leader: only the leader, which then informs all members. set:K: the leader and K-1 other "
          "voters (K from 1 to 7), each of which informs all members. broadcast: all members, which "
          "is fastest for followers but sends the most messages.",
-         set_learner_mode, show_learner_mode},
-        count<std::uint64_t>(
-            "log-retention",
-            "Number of applied log entries kept so that lagging members can catch up without a "
-            "snapshot. Up to 8 times as many are kept for a lagging member that is connected.",
-            [](Options& o) -> std::uint64_t& { return o.log_retention; }, 1'000, 100'000'000),
-        size(
-            "log-map-size",
-            "Disk space budget for the replicated log. Entries kept for other members use at most "
-            "half of it. The file may exceed it when necessary. A value below 256MiB causes a "
-            "warning.",
-            [](Options& o) -> std::uint64_t& { return o.log_map_bytes; }, 16ULL << 20, 1ULL << 40),
-        size(
-            "state-map-size",
-            "Disk space budget for the state. When the state reaches half of it, writes that add "
-            "data are rejected. The files may exceed it during compaction, backups and snapshot "
-            "transfers. A value below 512MiB reduces key history and causes a warning.",
-            [](Options& o) -> std::uint64_t& { return o.state_map_bytes; }, 16ULL << 20,
-            1ULL << 40),
-        size(
-            "peer-queue",
-            "Maximum amount of bulk data queued for one member. Data beyond it is dropped and "
-            "requested again. A member uses less if this exceeds 1/32 of its memory limit.",
-            // What does not fit into an empty queue would be asked for again and again.
-            [](Options& o) -> std::uint64_t& { return o.peer_queue_bytes; }, frame_payload_max,
-            1ULL << 30),
-        {"skip-slots", "N,…",
+         {"leader|broadcast|set:K", with_field(o, set_learner_mode),
+          with_field(o, show_learner_mode)}},
+        {"log-retention",
+         "Number of applied log entries kept so that lagging members can catch up without a "
+         "snapshot. Up to 8 times as many are kept for a lagging member that is connected.",
+         bind_number(o.log_retention, as_count, 1'000, 100'000'000)},
+        {"log-map-size",
+         "Disk space budget for the replicated log. Entries kept for other members use at most "
+         "half of it. The file may exceed it when necessary. A value below 256MiB causes a "
+         "warning.",
+         bind_number(o.log_map_bytes, as_bytes, 16ULL << 20, 1ULL << 40)},
+        {"state-map-size",
+         "Disk space budget for the state. When the state reaches half of it, writes that add data "
+         "are rejected. The files may exceed it during compaction, backups and snapshot transfers. "
+         "A value below 512MiB reduces key history and causes a warning.",
+         bind_number(o.state_map_bytes, as_bytes, 16ULL << 20, 1ULL << 40)},
+        // A message that does not fit into an empty queue would be requested again and again.
+        {"peer-queue",
+         "Maximum amount of bulk data queued for one member. Data beyond it is dropped and "
+         "requested again. A member uses less if this exceeds 1/32 of its memory limit.",
+         bind_number(o.peer_queue_bytes, as_bytes, frame_payload_max, 1ULL << 30)},
+        {"skip-slots",
          "Slots to skip if their commands cannot be decoded, at most 1000. Use the same list on "
          "all members. See docs/recovery.md. Default: none.",
-         set_skip_slots, [](const Options& o) { return to_string(o.skipped_slots); }},
+         {"N,…", with_field(o, set_skip_slots), [&o] { return to_string(o.skipped_slots); }}},
     };
 }
 
-std::vector<Setting> http_settings() {
+std::vector<Setting> http_settings(Options& o) {
     constexpr std::size_t many = 1'000'000;
     return {
-        count<unsigned>(
-            "http-threads", "Number of threads that handle client requests.",
-            [](Options& o) -> unsigned& { return o.http.threads; }, 1, 64),
-        count<std::size_t>(
-            "max-connections",
-            "Maximum number of client connections. It is lowered if the limit on open files is too "
-            "small. Root and the user that runs gaveld have 16 more on the Unix socket.",
-            [](Options& o) -> std::size_t& { return o.http.connections_max; }, 1, many),
-        count<std::size_t>(
-            "max-waits", "Maximum number of requests waiting for a lock or a change.",
-            [](Options& o) -> std::size_t& { return o.http.waits_max; }, 1, many),
-        count<std::size_t>(
-            "max-watches", "Maximum number of open watch streams.",
-            [](Options& o) -> std::size_t& { return o.http.watches_max; }, 1, many),
-        size(
-            "watch-buffer",
-            "Maximum amount of data buffered for one watch. A watch that falls further behind is "
-            "closed.",
-            [](Options& o) -> std::uint64_t& { return o.http.stream_bytes_max; }, 4'096, 1U << 30),
-        duration(
-            "header-timeout", "Time limit for receiving the headers of a request.",
-            [](Options& o) -> milliseconds& { return o.http.header_time; }, milliseconds(100),
-            milliseconds(3'600'000)),
-        duration(
-            "body-timeout", "Time limit for receiving each 64 KiB of a request body.",
-            [](Options& o) -> milliseconds& { return o.http.body_time; }, milliseconds(100),
-            milliseconds(3'600'000)),
-        duration(
-            "idle-timeout", "Time after which an idle client connection is closed.",
-            [](Options& o) -> milliseconds& { return o.http.idle_time; }, milliseconds(100),
-            milliseconds(86'400'000)),
-        duration(
-            "request-timeout",
-            "Time limit for processing a request, in addition to any wait that the request "
-            "specifies.",
-            [](Options& o) -> milliseconds& { return o.http.request_timeout; }, milliseconds(100),
-            milliseconds(600'000)),
-        duration(
-            "drain-time",
-            "Time during a graceful shutdown for which /readyz fails while the member still "
-            "serves, so that load balancers can stop sending requests.",
-            [](Options& o) -> milliseconds& { return o.drain_time; }, milliseconds(0),
-            milliseconds(600'000)),
+        {"http-threads", "Number of threads that handle client requests.",
+         bind_number(o.http.threads, as_count, 1, 64)},
+        {"max-connections",
+         "Maximum number of client connections. It is lowered if the limit on open files is too "
+         "small. Root and the user that runs gaveld have 16 more on the Unix socket.",
+         bind_number(o.http.connections_max, as_count, 1, many)},
+        {"max-waits", "Maximum number of requests waiting for a lock or a change.",
+         bind_number(o.http.waits_max, as_count, 1, many)},
+        {"max-watches", "Maximum number of open watch streams.",
+         bind_number(o.http.watches_max, as_count, 1, many)},
+        {"watch-buffer",
+         "Maximum amount of data buffered for one watch. A watch that falls further behind is "
+         "closed.",
+         bind_number(o.http.stream_bytes_max, as_bytes, 4'096, 1U << 30)},
+        {"header-timeout", "Time limit for receiving the headers of a request.",
+         bind_number(o.http.header_time, as_milliseconds, 100, 3'600'000)},
+        {"body-timeout", "Time limit for receiving each 64 KiB of a request body.",
+         bind_number(o.http.body_time, as_milliseconds, 100, 3'600'000)},
+        {"idle-timeout", "Time after which an idle client connection is closed.",
+         bind_number(o.http.idle_time, as_milliseconds, 100, 86'400'000)},
+        {"request-timeout",
+         "Time limit for processing a request, in addition to any wait that the request specifies.",
+         bind_number(o.http.request_timeout, as_milliseconds, 100, 600'000)},
+        {"drain-time",
+         "Time during a graceful shutdown for which /readyz fails while the member still serves, "
+         "so that load balancers can stop sending requests.",
+         bind_number(o.drain_time, as_milliseconds, 0, 600'000)},
     };
 }
 
-struct SettingGroup {
-    const char* title;
-    std::vector<Setting> (*settings)();
-};
-constexpr std::array<SettingGroup, 8> setting_groups{{
-    {"Member and cluster", identity_settings},
-    {"Network", network_settings},
-    {"TLS", tls_settings},
-    {"Access control and audit", access_settings},
-    {"Logging", logging_settings},
-    {"Replication and storage", replication_settings},
-    {"Client limits and timeouts", http_settings},
-    {"Consul compatibility", consul_settings},
-}};
-
-// A default that depends on other options is described in the setting's own help.
-HelpRow help_row(const Setting& setting, const Options& defaults) {
-    const std::string standard = setting.show(defaults);
-    return {"--" + setting.name + (setting.is_switch() ? "" : ' ' + setting.type),
-            setting.help + (standard.empty() ? "" : " Default: " + standard + '.')};
-}
-
-HelpGroup general_help() {
-    return {"General",
-            {{"--config FILE",
-              "TOML file with any of the other options. Default: gaveld.toml in "
-              "$CONFIGURATION_DIRECTORY, if that directory is named gavel and has the file."},
-             {"--print-config",
-              "Print the value and source of every option in TOML format, then exit."},
-             {"--check-config",
-              "Validate the options, the files that they name and the data directory, then exit. "
-              "It opens no port, and is safe while the member runs."},
-             {"--version", "Print the version and the newest supported format level, then exit."},
-             {"-h, --help", "Print the help, then exit."}}};
+std::vector<Setting> consul_settings(Options& o) {
+    return {
+        {"consul-listen",
+         "Address for the Consul-compatible API, such as 127.0.0.1:8500, or unix:PATH for a Unix "
+         "socket. Default: disabled.",
+         {"HOST:PORT", with_field(o, set_consul_listen), with_field(o, show_consul_listen)}},
+        {"consul-datacenter", "Datacenter name that the Consul-compatible API reports and accepts.",
+         bind_text("NAME", o.http.consul.datacenter, check_datacenter)},
+        {"consul-session-ttl-min",
+         "Minimum TTL of sessions created through the Consul-compatible API. Range: 1s to 1h.",
+         {"DURATION", with_field(o, set_consul_ttl_min),
+          [&o] { return api::format_duration(o.http.consul.session_ttl_min); }}},
+    };
 }
 
 }  // namespace
 
-std::vector<HelpGroup> option_help() {
-    const Options defaults;
-    std::vector<HelpGroup> groups;
-    for (const SettingGroup& group : setting_groups) {
-        HelpGroup& help = groups.emplace_back(HelpGroup{.title = group.title});
-        for (const Setting& setting : group.settings()) {
-            help.rows.push_back(help_row(setting, defaults));
-        }
-    }
-    groups.push_back(general_help());
-    return groups;
+std::vector<SettingGroup> setting_groups(Options& options) {
+    return {
+        {"Member and cluster", identity_settings(options)},
+        {"Network", network_settings(options)},
+        {"TLS", tls_settings(options.tls)},
+        {"Access control and audit", access_settings(options.access, options.http.access)},
+        {"Logging", logging_settings(options)},
+        {"Replication and storage", replication_settings(options)},
+        {"Client limits and timeouts", http_settings(options)},
+        {"Consul compatibility", consul_settings(options)},
+    };
 }
 
-std::string_view option_syntax() {
-    return "Set an option with a flag (--peer-listen), an environment variable "
-           "(GAVELD_PEER_LISTEN) or a key in the file of --config (peer-listen), in that order of "
-           "precedence. Write sizes as 64MiB, and durations as 250ms, 15s, 2m or 1h. In a path, ~/ "
-           "is the home directory. A relative path in the configuration file is relative to the "
-           "directory of that file.";
-}
-
-const std::vector<Setting>& settings() {
-    static const std::vector<Setting> all = [] {
-        std::vector<Setting> table;
-        for (const SettingGroup& group : setting_groups) {
-            for (auto& setting : group.settings()) table.push_back(std::move(setting));
-        }
-        return table;
-    }();
+std::vector<Setting> settings_of(Options& options) {
+    std::vector<Setting> all;
+    for (SettingGroup& group : setting_groups(options)) append_all(all, std::move(group.settings));
     return all;
 }
 
-std::vector<std::string> changes_that_need_a_restart(const Options& running, const Options& read) {
-    const std::vector<Setting> of_tls = tls_settings();
+const std::vector<Setting>& settings() {
+    static Options defaults;
+    static const std::vector<Setting> all = settings_of(defaults);
+    return all;
+}
+
+std::vector<std::string> changes_that_need_a_restart(Options running, Options read) {
+    // TLS applies what it can, and raises an alarm for the rest.
+    read.tls = running.tls;
+    read.log_level = running.log_level;
+    const std::vector<Setting> before = settings_of(running);
+    const std::vector<Setting> after = settings_of(read);
     std::vector<std::string> names;
-    for (const Setting& setting : settings()) {
-        // TLS takes over what it can, and raises an alarm for the rest.
-        const bool is_of_tls = std::ranges::count(of_tls, setting.name, &Setting::name) > 0;
-        if (setting.name != "log-level" && !is_of_tls &&
-            setting.show(running) != setting.show(read))
-            names.push_back(setting.name);
+    for (std::size_t at = 0; at < before.size(); ++at) {
+        if (before[at].value.show() != after[at].value.show()) names.push_back(before[at].name);
     }
     return names;
 }

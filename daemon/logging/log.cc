@@ -13,6 +13,7 @@
 #include <condition_variable>
 #include <cstdlib>
 #include <deque>
+#include <iterator>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -26,6 +27,7 @@ namespace {
 constexpr std::array<std::string_view, 4> level_names{"debug", "info", "warning", "error"};
 constexpr std::array<std::string_view, 3> format_names{"text", "json", "journal"};
 constexpr std::size_t queued_lines_max = 4'096;
+constexpr std::chrono::milliseconds retry_interval{250};
 
 // A line as it is written: one element, or for the journal its fields.
 using Rendered = std::vector<std::string>;
@@ -59,16 +61,28 @@ bool write_to_stderr(std::string_view text) {
 
 std::atomic<bool> has_lost_last_line{false};
 
-void write_out(Format format, Rendered& line) {
-    if (format != Format::journal) {
-        has_lost_last_line = !write_to_stderr(line.front());
-        return;
-    }
+bool write_to_journal(Rendered& line) {
+    // sd_journal_sendv() reports success if there is no journal.
+    if (::access("/run/systemd/journal/socket", F_OK) != 0) return false;
     std::vector<iovec> fields;
     fields.reserve(line.size());
     for (auto& field : line) fields.push_back({field.data(), field.size()});
-    has_lost_last_line = sd_journal_sendv(fields.data(), static_cast<int>(fields.size())) < 0;
+    return sd_journal_sendv(fields.data(), static_cast<int>(fields.size())) >= 0;
 }
+
+// What the journal does not take goes to standard error. Its first field is MESSAGE.
+void write_out(Format format, Rendered& line) {
+    const std::string& first = line.front();
+    has_lost_last_line =
+        format == Format::journal
+            ? !write_to_journal(line) && !write_to_stderr(first.substr(first.find('=') + 1) + '\n')
+            : !write_to_stderr(first);
+}
+
+struct QueuedLine {
+    Rendered rendered{};
+    bool is_retried{};  // It stays in the queue until it is written.
+};
 
 class Writer {
 public:
@@ -100,7 +114,7 @@ public:
         return queue_.size() >= queued_lines_max;
     }
 
-    bool take(const Line& line, std::size_t room = queued_lines_max) {
+    bool take(const Line& line, std::size_t room = queued_lines_max, bool is_retried = false) {
         Rendered rendered = render(format_, line);
         {
             const std::lock_guard lock(mutex_);
@@ -109,7 +123,7 @@ public:
                     ++dropped_;
                     return false;
                 }
-                queue_.push_back(std::move(rendered));
+                queue_.push_back({std::exchange(rendered, {}), is_retried});
                 if (queue_.size() > 1) return true;  // The writer is awake.
             }
         }
@@ -122,16 +136,26 @@ private:
         std::unique_lock lock(mutex_);
         while (running_ || !queue_.empty()) {
             wake_.wait(lock, [this] { return !running_ || !queue_.empty(); });
-            std::deque<Rendered> lines = std::exchange(queue_, {});
+            std::deque<QueuedLine> lines = std::exchange(queue_, {});
             std::uint64_t dropped = std::exchange(dropped_, 0);
             lock.unlock();
+            std::deque<QueuedLine> unwritten;
             for (auto& line : lines) {
-                write_out(format_, line);
-                if (has_lost_last_line) ++dropped;
+                if (unwritten.empty()) write_out(format_, line.rendered);
+                if (!has_lost_last_line) continue;
+                if (line.is_retried) {
+                    unwritten.push_back(std::move(line));
+                } else {
+                    ++dropped;
+                }
             }
             if (dropped > 0 && !has_lost_last_line) say_dropped(dropped);
             lock.lock();
             if (has_lost_last_line) dropped_ += dropped;
+            if (unwritten.empty() || !running_) continue;
+            queue_.insert(queue_.begin(), std::move_iterator(unwritten.begin()),
+                          std::move_iterator(unwritten.end()));
+            wake_.wait_for(lock, retry_interval, [this] { return !running_; });
         }
     }
 
@@ -145,7 +169,7 @@ private:
     std::atomic<Format> format_{Format::text};
     std::mutex mutex_{};
     std::condition_variable wake_{};
-    std::deque<Rendered> queue_{};
+    std::deque<QueuedLine> queue_{};
     std::uint64_t dropped_ = 0;
     bool running_ = false;
     std::thread thread_{};
@@ -174,20 +198,6 @@ std::string_view to_string(Format format) {
     return format_names.at(static_cast<std::size_t>(format));
 }
 
-std::optional<Level> level_from(std::string_view name) {
-    for (std::size_t i = 0; i < level_names.size(); ++i) {
-        if (level_names[i] == name) return static_cast<Level>(i);
-    }
-    return std::nullopt;
-}
-
-std::optional<Format> format_from(std::string_view name) {
-    for (std::size_t i = 0; i < format_names.size(); ++i) {
-        if (format_names[i] == name) return static_cast<Format>(i);
-    }
-    return std::nullopt;
-}
-
 void write_at(Level at, const Event& event, Fields fields) {
     if (at < lowest.load(std::memory_order_relaxed)) return;
     // A field may quote whatever a client sent.
@@ -199,7 +209,7 @@ void write_at(Level at, const Event& event, Fields fields) {
 void write(const Event& event, Fields fields) { write_at(event.level, event, std::move(fields)); }
 
 bool add_at_any_level(const Line& line, bool yields) {
-    return writer().take(line, yields ? queued_lines_max / 2 : queued_lines_max);
+    return writer().take(line, yields ? queued_lines_max / 2 : queued_lines_max * 2, !yields);
 }
 
 bool is_jammed() { return writer().is_full() || has_lost_last_line; }

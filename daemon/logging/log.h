@@ -3,8 +3,6 @@
 #include <chrono>
 #include <concepts>
 #include <cstdint>
-
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -25,8 +23,6 @@ enum class Format : std::uint8_t { text, json, journal };
 
 std::string_view to_string(Level level);
 std::string_view to_string(Format format);
-std::optional<Level> level_from(std::string_view name);
-std::optional<Format> format_from(std::string_view name);
 
 // A name in snake_case and what it is; numbers and truth values stay such in JSON.
 struct Field {
@@ -74,7 +70,9 @@ std::string render_json(const Line& line);
 // NAME=value, as sd_journal_sendv takes them: MESSAGE, PRIORITY, and GAVEL_<NAME> for each field.
 std::vector<std::string> render_journal(const Line& line);
 
-// For the audit. False: the queue had no room. A line that `yields` gets only half of it.
+// Adds an audit record, and returns false if the queue is full. A line that `yields` gets only half
+// of the queue. Any other is retried until it is written, and may exceed the queue's limit, because
+// its request was admitted before the log jammed.
 bool add_at_any_level(const Line& line, bool yields);
 // The queue is full.
 bool is_jammed();

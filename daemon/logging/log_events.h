@@ -164,12 +164,9 @@ inline constexpr Event backups_aborted{
     "backups-aborted", Level::warning,
     "aborted running backups to free the disk space that they held",
     "Free disk space, then repeat the backup."};
-inline constexpr Event state_migrated{
-    "state-migrated", Level::info, "the state is now stored in row files",
-    "Logged once, after an upgrade from format level 6 or earlier."};
-inline constexpr Event state_migration_failed{"state-migration-failed", Level::warning,
-                                              "the state remains in LMDB",
-                                              "The migration to row files failed."};
+inline constexpr Event state_migrated{"state-migrated", Level::info,
+                                      "the state is now stored in row files",
+                                      "Logged once, by the start that converts a state in LMDB."};
 inline constexpr Event state_rebuilt{"state-rebuilt", Level::warning,
                                      "rebuilt a corrupt state file from memory; check the disk",
                                      "The disk may be failing."};
@@ -206,6 +203,9 @@ inline constexpr Event lock_expired{"lock-expired", Level::info,
 inline constexpr Event locks_expired{"locks-expired", Level::info,
                                      "more locks released because their sessions expired",
                                      "Counts the locks beyond those 20."};
+inline constexpr Event session_asked_to_stop{
+    "session-asked-to-stop", Level::info, "lock holder asked to stop by an operator",
+    "Logged by the leader, with the author and the reason."};
 inline constexpr Event lock_broken{"lock-broken", Level::info, "lock broken by an operator",
                                    "Logged by the leader, with the author and the reason."};
 inline constexpr Event lock_delay_ended{"lock-delay-ended", Level::info,
@@ -225,6 +225,9 @@ inline constexpr Event client_tls_failed{"client-tls-failed", Level::warning,
 inline constexpr Event access_control_enabled{"access-control-enabled", Level::info,
                                               "access control enabled",
                                               "The member enabled it for --first-token-file."};
+inline constexpr Event member_keys_recorded{
+    "member-keys-recorded", Level::info, "recorded the public keys of this member's certificates",
+    "The cluster rejects them after this member is removed."};
 inline constexpr Event first_token_ignored{
     "first-token-ignored", Level::warning,
     "--first-token-file has no effect, because the cluster has no identity admin",

@@ -1,3 +1,5 @@
+#include <absl/strings/ascii.h>
+
 #include <chrono>
 
 #include "api/durations.h"
@@ -98,10 +100,7 @@ std::vector<std::string> render_journal(const Line& line) {
                                      "PRIORITY=" + std::to_string(priority(line.level)),
                                      "SYSLOG_IDENTIFIER=gaveld"};
     for (const auto& field : line.fields) {
-        std::string name = "GAVEL_";
-        for (const char c : field.name) {
-            name += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-        }
+        const std::string name = "GAVEL_" + absl::AsciiStrToUpper(std::string(field.name));
         entries.push_back(name + '=' + escaped(field.value, false));
     }
     return entries;

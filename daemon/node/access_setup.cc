@@ -4,14 +4,32 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 
+#include "core/membership/roster.h"
 #include "daemon/logging/log.h"
 #include "statemachine/access/access_state.h"
+#include "statemachine/members.h"
+#include "tls/keyring.h"
 
 namespace gavel::daemon {
+namespace {
+
+std::set<std::string> own_public_keys(const NodeOptions& options) {
+    std::set<std::string> keys;
+    for (const tls::Keyring* keyring : std::initializer_list<const tls::Keyring*>{
+             options.peer_tls.keyring.get(), options.client_keyring.get()}) {
+        if (keyring != nullptr)
+            keys.insert(keyring->credentials()->key_pair->chain.front().key_sha256());
+    }
+    return keys;
+}
+
+}  // namespace
 
 bool AccessSetup::is_closed() const { return rules_ == statemachine::closed_access_state(); }
 
@@ -36,15 +54,12 @@ void AccessSetup::publish() {
 // A cluster that has had clients may still have them, and only an operator may lock them out.
 bool AccessSetup::is_unused() const {
     const statemachine::Machine& state = member_.machine();
+    if (is_new_and_alone_) return !state.access()->is_on();
     return state.key_count() == 0 && state.sessions().empty() && state.history(0, 1).empty() &&
            state.schemas().empty() &&
            std::ranges::none_of(state.quotas(),
                                 [](const auto& view) { return view.quota != nullptr; }) &&
            !state.access()->is_on();
-}
-
-bool AccessSetup::can_enable() const {
-    return member_.globals().level >= statemachine::access_level && is_unused();
 }
 
 void AccessSetup::tick() {
@@ -54,7 +69,7 @@ void AccessSetup::tick() {
     }
     if (!is_closed() || step_ != Step::idle ||
         requests_.startup_wait() == core::Lifecycle::Wait::for_state || !member_.core()->serves() ||
-        !can_enable()) {
+        !is_unused()) {
         return;
     }
     step_ = Step::awaiting_response;
@@ -83,10 +98,67 @@ void AccessSetup::enable() {
 }
 
 void AccessSetup::add_to(core::Status& status) const {
+    // Until the upgrade is finalised, older programs would report an unknown alarm as a failure.
+    if (member_.globals().level >= statemachine::one_holder_level)
+        std::ranges::copy(options_.listener_alarms, std::back_inserter(status.alarms));
     if (!is_closed() || !std::exchange(status.ready, false)) return;
     status.not_ready_reason =
         "waiting for access control to be enabled and anonymous access to be restricted";
-    if (!can_enable()) status.alarms.push_back(make_alarm(AlarmCode::access_control_required));
+    if (!is_unused()) status.alarms.push_back(make_alarm(AlarmCode::access_control_required));
+}
+
+std::vector<statemachine::MemberKey> rejected_keys(const NodeOptions& options,
+                                                   const statemachine::Globals& globals) {
+    auto keys = statemachine::revoked_keys(globals);
+    if (keys.empty()) return keys;
+    const auto own = own_public_keys(options);
+    std::erase_if(keys, [&](const auto& key) { return own.contains(key.sha256); });
+    return keys;
+}
+
+MemberKeys::MemberKeys(const NodeOptions& options, const LocalMember& member,
+                       RequestDispatcher& requests)
+    : options_(options), member_(member), requests_(requests) {
+    publish_rejected();
+}
+
+void MemberKeys::tick() {
+    constexpr std::chrono::milliseconds interval{100};
+    const auto now = std::chrono::steady_clock::now();
+    if (now < due_) return;
+    due_ = now + interval;
+    publish_rejected();
+    record_own();
+}
+
+void MemberKeys::publish_rejected() {
+    if (!options_.client_keyring) return;
+    std::set<std::string> keys;
+    for (auto& key : rejected_keys(options_, member_.globals())) keys.insert(std::move(key.sha256));
+    options_.client_keyring->revoke_keys(std::move(keys));
+}
+
+void MemberKeys::record_own() {
+    const statemachine::Globals& globals = member_.globals();
+    if (is_recording_ || globals.level < statemachine::one_holder_level ||
+        !core::is_member(globals, member_.id()) || !member_.core()->serves()) {
+        return;
+    }
+    statemachine::PinMembers command;
+    for (const std::string& sha256 : own_public_keys(options_)) {
+        const bool is_recorded = std::ranges::any_of(globals.member_keys, [&](const auto& key) {
+            return key.member == member_.id() && key.sha256 == sha256;
+        });
+        if (!is_recorded) command.keys.push_back({member_.id(), sha256});
+    }
+    if (command.keys.empty()) return;
+    is_recording_ = true;
+    requests_.submit({.command = std::move(command), .timeout = std::chrono::seconds(5)},
+                     [this](const core::SubmitResult& result) {
+                         is_recording_ = false;
+                         if (std::holds_alternative<core::Executed>(result))
+                             log::write(log::member_keys_recorded);
+                     });
 }
 
 }  // namespace gavel::daemon

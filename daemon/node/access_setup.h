@@ -1,6 +1,9 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "core/status.h"
 #include "daemon/node/clients.h"
@@ -33,7 +36,6 @@ private:
     enum class Step : std::uint8_t { idle, awaiting_response, confirmed_unused };
 
     bool is_closed() const;
-    bool can_enable() const;
     bool is_unused() const;
     void enable();
 
@@ -44,6 +46,34 @@ private:
     PublishedState& published_;
     statemachine::Ptr<statemachine::AccessState> rules_;  // A copy that needs no lock.
     Step step_ = Step::idle;
+    // This process bootstraps a cluster of one, so only operators at the socket can have used it.
+    const bool is_new_and_alone_ =
+        member_.needs_bootstrap() && options_.initial_members.size() == 1;
+};
+
+// Returns the keys of removed members that this member rejects. It never rejects its own key, which
+// a removed member may have shared.
+std::vector<statemachine::MemberKey> rejected_keys(const NodeOptions& options,
+                                                   const statemachine::Globals& globals);
+
+// Records the public keys of this member's certificates in the state, so that its removal revokes
+// them, and makes the client port reject the keys of removed members. Used only on the core thread.
+class MemberKeys {
+public:
+    MemberKeys(const NodeOptions& options, const LocalMember& member, RequestDispatcher& requests);
+
+    // The member must be running.
+    void tick();
+
+private:
+    void publish_rejected();
+    void record_own();
+
+    const NodeOptions& options_;
+    const LocalMember& member_;
+    RequestDispatcher& requests_;
+    std::chrono::steady_clock::time_point due_{};
+    bool is_recording_ = false;
 };
 
 }  // namespace gavel::daemon

@@ -1,7 +1,6 @@
 #include "daemon/node/bootstrap_agreement.h"
 
 #include "daemon/node/clock.h"
-#include "daemon/node/fatal_exit.h"
 #include "daemon/startup/bootstrap.h"
 #include "proto/levels.h"
 
@@ -40,19 +39,7 @@ void BootstrapAgreement::on_base(paxos::MemberId from, const proto::BootstrapBas
     }
 }
 
-void BootstrapAgreement::on_report(const proto::MemberReport& report) {
-    // The others run an older program and have begun at slot 1 after all. They must not take this
-    // empty state for a later one.
-    const statemachine::Globals& globals = member_.globals();
-    if (globals.leader_start == 0 && report.applied > 0 && report.applied < globals.versions_floor)
-        exit_diverged(disk_.log(), {globals.applied});
-    if (!bootstrap_) return;
-    bootstrap_->on_report(report);
-    advance();
-}
-
 void BootstrapAgreement::send(paxos::MemberId to, proto::BootstrapBase message) const {
-    message.client_address = options_.client_address;
     message.version = proto::with_levels(options_.version, statemachine::newest_level);
     message.marked = disk_.marked();
     callbacks_.send(to, std::move(message));

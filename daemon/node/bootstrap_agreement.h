@@ -36,9 +36,8 @@ public:
     // Repeats this member's proposal, or ends the agreement. It does nothing in other phases.
     void advance();
 
-    // These are called in every phase, because a running member responds to those that still wait.
+    // This is called in every phase, because a running member responds to those that still wait.
     void on_base(paxos::MemberId from, const proto::BootstrapBase& message);
-    void on_report(const proto::MemberReport& report);
 
 private:
     using Clock = std::chrono::steady_clock;

@@ -28,8 +28,8 @@ public:
     using Clock = std::chrono::steady_clock;
     using Time = Clock::time_point;
     static constexpr std::uint64_t commands_max = 50'000;
-    static constexpr std::size_t rows_max = 256U << 10U;      // LMDB holds their pages in memory.
-    static constexpr std::uint64_t weight_max = 128U << 20U;  // See core/requests/cost.h.
+    static constexpr std::size_t rows_max = 256U << 10U;
+    static constexpr std::uint64_t weight_max = 128U << 20U;  // See statemachine/rules/rules.h.
 
     struct Unwritten {
         std::uint64_t from{};  // This is the slot of the state on disk.

@@ -86,17 +86,11 @@ void Checkpointer::commit(bool is_urgent) {
     snapshots_.limit_held_space();
     monitor_.policy().on_commit_begun(seen);
     committing_weight_ = unwritten.weight;
-    // Only a writer that has fallen behind is worth the pause in which all rows are collected.
-    const bool avoids_a_merge = unwritten.weight >= CheckpointScheduler::weight_max &&
-                                monitor_.policy().state() == core::DiskState::normal &&
-                                disk_.state().prefers_all_rows(unwritten.rows, seen.growth());
-    const bool is_whole = repairs || avoids_a_merge;
-    disk_.commit_state(is_whole ? running.take_whole_state() : running.take_state_batch());
+    disk_.commit_state(repairs ? running.take_whole_state() : running.take_state_batch());
 }
 
 bool Checkpointer::writer_may_rest() {
-    // A state in LMDB is written at full speed, because no commit is possible while it migrates.
-    if (!disk_.state().is_in_files() || disk_.state().damage()) return false;
+    if (disk_.state().damage()) return false;
     const core::DiskPolicy& policy = monitor_.policy();
     const core::DiskObservation seen = monitor_.observe();
     const core::DiskCondition condition = policy.assess(seen);

@@ -1,7 +1,6 @@
 #include "daemon/node/clients.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace gavel::daemon {
@@ -15,7 +14,6 @@ constexpr std::chrono::milliseconds rest_max{100};   // The process may have bee
 constexpr std::uint64_t of_any_state = 1ULL << 63U;  // In a ticket.
 
 core::Query& query_of(Waiting& waiting) {
-    if (auto* read = std::get_if<Clients::KeyRead>(&waiting)) return read->query;
     if (auto* read = std::get_if<Clients::LargeRead>(&waiting)) return read->query;
     return std::get<core::Query>(waiting);
 }
@@ -48,7 +46,6 @@ void give_up(std::function<void(core::SubmitResult)>& done, Failure::Kind) {
     done(Failure{Failure::Kind::outcome_unknown});
 }
 void give_up(core::Query& query, Failure::Kind why) { query(nullptr, Failure{why}); }
-void give_up(Clients::KeyRead& read, Failure::Kind why) { give_up(read.query, why); }
 void give_up(Clients::LargeRead& read, Failure::Kind why) { give_up(read.query, why); }
 void give_up(std::function<void(core::KeepAliveResult)>& done, Failure::Kind why) {
     done(Failure{why});
@@ -96,8 +93,7 @@ std::uint64_t Clients::await_read(const core::ReadOptions& options, core::Query 
         return await(LargeRead{std::move(query), callbacks_.now() + options.timeout},
                      takes_any_state);
     }
-    if (options.key.empty()) return await(std::move(query), takes_any_state);
-    return await(KeyRead{std::move(query), options.key}, takes_any_state);
+    return await(std::move(query), takes_any_state);
 }
 
 void Clients::deliver(core::Turn::Answer&& answer, const Machine& machine) {
@@ -142,23 +138,9 @@ bool Clients::is_large(const core::Turn::ReadReady& read) const {
     return found != waiting_.end() && std::holds_alternative<LargeRead>(found->second);
 }
 
-// Each read of a key would wait for memory three times in turn.
-void Clients::fetch_ahead(const Reads& reads, const Machine& machine) const {
-    if (reads.size() == 1) return;
-    std::array<std::string_view, Machine::expected_max> keys;
-    std::size_t count = 0;
-    for (std::size_t at = 0; at < std::min(reads.size(), keys.size()); ++at) {
-        const auto found = waiting_.find(reads[at].ticket);
-        const auto* read = found == waiting_.end() ? nullptr : std::get_if<KeyRead>(&found->second);
-        if (read != nullptr) keys[count++] = read->key;
-    }
-    machine.expect_reads({keys.data(), count});
-}
-
 void Clients::serve(Reads& reads, const Machine& machine,
                     std::chrono::steady_clock::time_point end) {
-    for (std::size_t served = 0; !reads.empty(); ++served) {
-        if (served % Machine::expected_max == 0) fetch_ahead(reads, machine);
+    while (!reads.empty()) {
         deliver(reads.front(), machine);
         reads.pop_front();
         if (callbacks_.now() >= end) break;

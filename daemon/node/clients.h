@@ -7,7 +7,6 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -31,15 +30,10 @@ public:
         core::Query query{};
         std::chrono::steady_clock::time_point deadline{};
     };
-    // core::ReadOptions::key.
-    struct KeyRead {
-        core::Query query{};
-        std::string_view key{};
-    };
     static constexpr std::size_t large_reads_max = 256;
     // One that waits for an answer of the core, by what it is told.
     using Waiting =
-        std::variant<std::function<void(core::SubmitResult)>, core::Query, LargeRead, KeyRead,
+        std::variant<std::function<void(core::SubmitResult)>, core::Query, LargeRead,
                      std::function<void(core::KeepAliveResult)>, std::function<void(core::Leases)>,
                      std::function<void(core::HandOverResult)>>;
 
@@ -84,7 +78,6 @@ private:
 
     void call_all();
     bool is_large(const core::Turn::ReadReady& read) const;
-    void fetch_ahead(const Reads& reads, const statemachine::Machine& machine) const;
     void serve(Reads& reads, const statemachine::Machine& machine,
                std::chrono::steady_clock::time_point end);
     void tell_sinks(const Changes& changes);

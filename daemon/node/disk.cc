@@ -6,8 +6,8 @@
 
 #include "base/append_all.h"
 #include "base/invariant.h"
+#include "core/state/unwritten_state.h"
 #include "daemon/logging/log.h"
-#include "daemon/node/row_order.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {
@@ -81,19 +81,18 @@ Disk::Disk(persistence::LogStore log, persistence::StateStore state,
       room_{.space = to_budget(volume_.look(state_.look())),
             .log_map_bytes = log_.map_bytes(),
             .state_map_bytes = state_.map_bytes(),
-            .state_bytes = state_.bytes_used(),
-            .state_is_in_files = state_.is_in_files()},
+            .state_bytes = state_.bytes_used()},
       durable_applied_(durable_applied) {
     log_.set_room(room_.for_log());
 }
 
-void Disk::look_at_volume(std::uint64_t unwritten_bytes) {
+void Disk::look_at_volume() {
     if (std::exchange(looking_, true)) return;
     const auto space = std::make_shared<persistence::Space>();
     lookout_.run(
-        [this, space, unwritten_bytes, room = room_] {
+        [this, space, room = room_] {
             volume_.reserve_for_log(room.for_log());
-            state_.reserve(std::min(room.for_state(), room.state_map_bytes), unwritten_bytes);
+            state_.reserve(std::min(room.for_state(), room.state_map_bytes));
             *space = volume_.look(state_.look());
         },
         [this, space] {
@@ -197,7 +196,7 @@ void Disk::stop_keeping() {
 }
 
 bool Disk::leave_state_behind(paxos::Slot chosen) {
-    if (!state_.is_in_files() || waits_for_room() || volume_.has_lost_log()) return false;
+    if (waits_for_room() || volume_.has_lost_log()) return false;
     if (state_.damage()) return false;  // The next start could not read it.
     is_state_left_behind_ = true;
     append({paxos::PrefixRecord{chosen}}, {});
@@ -245,8 +244,7 @@ void Disk::start_state() {
     state_writer_.start([this, batch] {
         scheduler_.begin_job();
         const std::function<void()> between = [this] { scheduler_.pause_if_due(); };
-        const auto rows = sort_rows(std::move(batch->rows), between);
-        const bool was_in_files = state_.is_in_files();
+        const auto rows = core::sort_rows(std::move(batch->rows), between);
         if (batch->is_whole) {
             const auto damage = state_.damage();
             state_.write_anew(rows, batch->globals, between);
@@ -256,35 +254,24 @@ void Disk::start_state() {
         } else {
             state_.commit(rows, batch->globals, between);
         }
-        if (state_.is_in_files() && !was_in_files) log::write(log::state_migrated);
         post_([this, applied = batch->globals.applied] {
             state_busy_ = writes_rows_ = false;
-            measure_state();
+            room_.state_bytes = state_.bytes_used();
             state_bytes_coming_ = 0;
             durable_applied_ = applied;
         });
     });
 }
 
-// Called when the writer has finished, so that both values describe the same store.
-void Disk::measure_state() {
-    room_.state_bytes = state_.bytes_used();
-    room_.state_is_in_files = state_.is_in_files();
-}
-
 void Disk::tidy_state() {
     if (!state_is_idle() || !state_.wants_tidying()) return;
     state_busy_ = writes_rows_ = true;
     state_writer_.start([this] {
-        const bool was_in_files = state_.is_in_files();
         scheduler_.begin_job();
-        const auto error =
-            state_.tidy(stopping_.get_token(), [this] { scheduler_.pause_if_due(); });
-        if (error) log::write(log::state_migration_failed, {{"reason", error->what}});
-        if (state_.is_in_files() && !was_in_files) log::write(log::state_migrated);
+        state_.tidy([this] { scheduler_.pause_if_due(); });
         post_([this] {
             state_busy_ = writes_rows_ = false;
-            measure_state();
+            room_.state_bytes = state_.bytes_used();
         });
     });
 }
@@ -306,7 +293,6 @@ void Disk::mark_now(statemachine::FormatLevel level) {
     if (level <= marked_) return;
     state_.mark(level);
     if (log_.try_to_mark(level)) marked_ = level;
-    measure_state();
 }
 
 paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
@@ -333,7 +319,6 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
 }
 
 std::unique_ptr<core::SnapshotReader> Disk::snapshot() const {
-    if (state_.bars_snapshots()) return nullptr;
     auto reader = state_.snapshot();
     if (!reader) log::write(log::snapshot_read_failed, {{"reason", reader.error().what}});
     if (!reader || *reader == nullptr) return nullptr;
@@ -347,7 +332,7 @@ void Disk::run_aside(std::function<void()> job, std::function<void()> done) {
 Result<paxos::Durable, persistence::StorageError> Disk::found(
     const statemachine::Globals& globals) {
     state_.replace({}, globals);
-    measure_state();
+    room_.state_bytes = state_.bytes_used();
     durable_applied_ = globals.applied;
     return log_.recover({globals.applied}, {globals.applied});
 }
@@ -371,7 +356,7 @@ void Disk::install(const statemachine::Machine& snapshot, std::chrono::seconds p
         }
         post_([this, applied, fresh, done] {
             state_busy_ = false;
-            measure_state();
+            room_.state_bytes = state_.bytes_used();
             durable_applied_ = applied;
             done(std::move(*fresh));
         });

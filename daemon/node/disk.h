@@ -10,11 +10,10 @@
 #include <vector>
 
 #include "core/core.h"
-#include "core/policy/disk_budget.h"
+#include "core/policy/disk_policy.h"
 #include "core/snapshot/snapshot_source.h"
 #include "daemon/node/checkpoint_scheduler.h"
 #include "daemon/node/job_queue.h"
-#include "daemon/node/writer.h"
 #include "persistence/log/log_store.h"
 #include "persistence/state/state_store.h"
 
@@ -59,7 +58,7 @@ public:
 
     // As of the last look at the volume, which runs aside.
     const core::DiskBudget& room() const { return room_; }
-    void look_at_volume(std::uint64_t unwritten_bytes);
+    void look_at_volume();
     CheckpointScheduler& scheduler() { return scheduler_; }
     // A writer has found the volume full, and tries again until it is not.
     bool waits_for_room() const {
@@ -68,7 +67,7 @@ public:
     // While it is not allowed, a full volume ends the process. From any thread.
     void allow_waiting(bool allowed);
 
-    // Pages that the state has, and those that the batch on its way writes anew, about.
+    // Bytes that the state has, and those that the batch on its way writes anew, about.
     std::uint64_t state_bytes() const { return room_.state_bytes; }
     std::uint64_t state_bytes_coming() const { return state_bytes_coming_; }
 
@@ -154,7 +153,6 @@ private:
     void start_keeping();
     void keep_soon();
     void start_state();
-    void measure_state();
     void on_log_durable(Batch batch);
 
     persistence::LogStore log_;

@@ -8,12 +8,23 @@
 #include "daemon/logging/alarm_log.h"
 #include "daemon/logging/log.h"
 #include "daemon/node/clock.h"
+#include "daemon/node/process_memory.h"
 
 namespace gavel::daemon {
 namespace {
 
 void restrict_huge_pages(const core::MemoryPolicy& policy) {
     if (!policy.affords_huge_pages()) ::prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
+}
+
+// Freed pages must neither raise an alarm nor get the member killed.
+std::vector<core::MemoryLimit> read_limits_without_freed_pages() {
+    auto limits = read_memory_limits("/");
+    core::MemoryPolicy policy;
+    policy.observe(limits);
+    if (policy.pressure() == core::MemoryPolicy::Pressure::normal) return limits;
+    release_freed_memory();
+    return read_memory_limits("/");
 }
 
 }  // namespace
@@ -47,10 +58,9 @@ core::DiskObservation DiskMonitor::observe() const {
         .state_is_committing = disk_.state_bytes_coming() > 0,
         .state_waits_for_space = state.room_wait().is_waiting(),
         .is_installing = lifecycle_.phase() == core::Lifecycle::Phase::installing};
-    // The more expensive questions are asked only when their answers matter.
-    seen.state_reserve_fails = seen.waits_for_space() && state.cannot_use_its_reserve();
     if (const core::Core* running = member_.core()) {
         seen.core = core::observe_core(*running);
+        // This more expensive question is asked only when its answer matters.
         if (seen.core->has_snapshot && state.damage()) {
             const auto [rows, bytes] = running->snapshot_sink().size();
             seen.core->snapshot_fits = state.has_room_for(rows, bytes);
@@ -64,7 +74,7 @@ core::DiskTransition DiskMonitor::tick() {
     const core::DiskObservation seen = observe();
     if (seen.now - measured_at_ >= measure_interval_ms) {
         measured_at_ = seen.now;
-        disk_.look_at_volume(policy_.bytes_to_reserve(seen));
+        disk_.look_at_volume();
     }
     const core::DiskTransition transition = policy_.tick(seen);
     if (transition.from != transition.to) {
@@ -86,13 +96,12 @@ void DiskMonitor::sample_memory() {
     is_sampling_ = true;
     sampled_at_ = Clock::now();
     const auto limits = std::make_shared<std::vector<core::MemoryLimit>>();
-    disk_.run_aside(
-        [limits, mapped = mapped_at_start_] { *limits = read_memory_limits("/", mapped); },
-        [this, limits] {
-            is_sampling_ = false;
-            policy_.memory().observe(*limits);
-            restrict_huge_pages(policy_.memory());
-        });
+    disk_.run_aside([limits] { *limits = read_limits_without_freed_pages(); },
+                    [this, limits] {
+                        is_sampling_ = false;
+                        policy_.memory().observe(*limits);
+                        restrict_huge_pages(policy_.memory());
+                    });
 }
 
 void DiskMonitor::add_to(core::Status& status) const {

@@ -8,7 +8,6 @@
 #include "core/status.h"
 #include "daemon/node/disk.h"
 #include "daemon/node/local_member.h"
-#include "daemon/node/memory_limits.h"
 
 namespace gavel::daemon {
 
@@ -42,9 +41,6 @@ private:
     Disk& disk_;
     core::DiskPolicy policy_;
     paxos::Tick measured_at_{};
-    // A start maps the state's LMDB file, which a running member may close. The next start needs
-    // that address space again.
-    std::uint64_t mapped_at_start_ = read_mapped_bytes("/");
     Clock::time_point sampled_at_{};
     bool is_sampling_ = false;
 };

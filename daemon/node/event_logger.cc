@@ -85,6 +85,13 @@ void EventLogger::log_turn(const core::Turn& turn) {
     for (const auto& [slot, fate] : turn.named) {
         write_(log::slot_skipped, {{"slot", slot.number}, {"fate", logged_name(fate)}});
     }
+    for (const auto& session : turn.dismissed) {
+        write_(log::session_asked_to_stop, {{"session", api::session_id(session->id)},
+                                            {"name", session->name},
+                                            {"revision", session->dismissed},
+                                            {"author", session->dismissed_by},
+                                            {"reason", session->dismissed_for}});
+    }
     for (const auto& event : turn.forced) {
         const auto& lock = std::get<statemachine::LockEvent>(event.body);
         const bool broken = lock.change == statemachine::LockEvent::Change::broken;

@@ -1,6 +1,25 @@
 #include "daemon/node/job_queue.h"
 
+#include <unistd.h>
+
+#include <boost/asio/post.hpp>
+#include <tuple>
+
+#include "base/thread_name.h"
+
 namespace gavel::daemon {
+
+Writer::Writer(const char* name, Priority priority) {
+    start([name, priority] {
+        set_thread_name(name);
+        // On Linux, the value applies only to this thread. It gives half of a normal share, because
+        // backups and removals wait for this work on a busy machine, too.
+        constexpr int nicer_by = 3;
+        if (priority == Priority::low) std::ignore = ::nice(nicer_by);
+    });
+}
+
+void Writer::start(std::function<void()> job) { boost::asio::post(pool_, std::move(job)); }
 
 void JobQueue::run(std::function<void()> job, std::function<void()> done) {
     waiting_.push_back({std::move(job), std::move(done)});

@@ -1,13 +1,28 @@
 #pragma once
 
+#include <boost/asio/thread_pool.hpp>
 #include <chrono>
 #include <deque>
 #include <functional>
 #include <utility>
 
-#include "daemon/node/writer.h"
-
 namespace gavel::daemon {
+
+// A thread that runs jobs in order. Its owner starts the next job when it has learned of the end of
+// the last one, so nothing queues up here.
+class Writer {
+public:
+    // Where processors are few, long work leaves more of them to the threads that serve clients.
+    enum class Priority : bool { normal, low };
+
+    explicit Writer(const char* name, Priority priority = Priority::normal);
+    ~Writer() { pool_.join(); }  // Waits for the job in progress.
+
+    void start(std::function<void()> job);
+
+private:
+    boost::asio::thread_pool pool_{1};
+};
 
 // Runs jobs in order on one thread of its own. Owned by Disk and used only on the core thread.
 class JobQueue {

@@ -1,6 +1,8 @@
 #include "daemon/node/local_member.h"
 
 #include <algorithm>
+#include <future>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -8,7 +10,7 @@
 #include "core/membership/roster.h"
 #include "daemon/logging/log.h"
 #include "daemon/node/clock.h"
-#include "daemon/node/log_replay.h"
+#include "daemon/node/job_queue.h"
 #include "daemon/startup/bootstrap.h"
 #include "daemon/undecodable.h"
 #include "persistence/failure.h"
@@ -16,12 +18,60 @@
 namespace gavel::daemon {
 namespace {
 
+using core::Replay;
+
+constexpr std::size_t slice_bytes = 256U << 10U;
+constexpr std::size_t slices_mapped_max = 64;
+
+template <class Job>
+auto run_on(Writer& thread, Job job) {
+    auto task = std::make_shared<std::packaged_task<decltype(job())()>>(std::move(job));
+    auto result = task->get_future();
+    thread.start([task] { (*task)(); });
+    return result;
+}
+
+Replay::Entries read_slice(const persistence::LogStore& log, paxos::Slot from,
+                           const std::set<paxos::Slot>& skipped) {
+    auto values = log.read_to_replay(from, slice_bytes);
+    const auto end = skipped.lower_bound(from);
+    if (end != skipped.end() && *end - from < values.size()) values.resize(*end - from);
+    return Replay::decode(values, statemachine::newest_level);
+}
+
 statemachine::Machine blank_machine_of(const NodeOptions& options,
                                        const persistence::Identity& identity) {
     return {options.state_limits, identity.alpha, options.initial_members};
 }
 
 }  // namespace
+
+core::Replayed replay_log(const persistence::LogStore& log, statemachine::Machine& machine,
+                          const std::set<paxos::Slot>& skipped) {
+    Replay::Entries entries = read_slice(log, {machine.applied() + 1}, skipped);
+    if (entries.empty()) return {};
+
+    Replay replay;
+    Writer reader("gaveld-load");
+    Writer marker("gaveld-load");
+    std::future<void> marked;
+    const auto mark_in_background = [&](Replay::Rows rows) {
+        if (marked.valid()) marked.get();
+        marked = run_on(marker, [&replay, rows = std::move(rows)]() mutable {
+            replay.mark_dirty(std::move(rows));
+        });
+    };
+    for (std::size_t slice = 1; !entries.empty(); ++slice) {
+        if (slice % slices_mapped_max == 0) log.release_pages();
+        const paxos::Slot from{machine.applied() + entries.size() + 1};
+        auto next =
+            run_on(reader, [&log, &skipped, from] { return read_slice(log, from, skipped); });
+        replay.execute(entries, machine, mark_in_background);
+        entries = next.get();
+    }
+    marked.get();
+    return std::move(replay).finish();
+}
 
 Result<RecoveredState, persistence::StorageError> recover_state(const NodeOptions& options,
                                                                 persistence::LogStore& log,
@@ -44,10 +94,16 @@ Result<RecoveredState, persistence::StorageError> recover_state(const NodeOption
                     "member and rejoin it with an empty data directory",
             .is_final = true};
     }
-    state.release_pages();
     core::Replayed replayed = replay_log(log, machine, options.skipped_slots);
     auto durable = log.recover({machine.applied()}, {state.replaced()});
     if (!durable) return durable.error();
+    // This comes last, so that a rejected directory stays as its earlier version has left it.
+    const auto has_converted = state.convert();
+    if (!has_converted) return has_converted.error();
+    if (*has_converted) log::write(log::state_migrated);
+    // The state's mark already keeps old programs out, so without disk space the log's can wait.
+    using statemachine::oldest_served_level;
+    if (log.marked() < oldest_served_level) log.try_to_mark(oldest_served_level);
     return RecoveredState{std::move(machine), std::move(*durable), std::move(replayed)};
 }
 
@@ -68,8 +124,8 @@ bool LocalMember::was_removed_before_joining(std::uint16_t other) const {
 }
 
 bool LocalMember::needs_bootstrap() const {
-    const bool took_part = machine_->applied() != 0 || durable_.promised || durable_.attempted ||
-                           !durable_.log.empty();
+    const bool took_part = core_ || machine_->applied() != 0 || durable_.promised ||
+                           durable_.attempted || !durable_.log.empty();
     return is_initial_member() && !took_part;
 }
 
@@ -81,18 +137,16 @@ void LocalMember::begin_at(statemachine::Revision base, Disk& disk) {
 }
 
 void LocalMember::start_core(const Disk& disk) {
-    core::Core::Config config{
-        .self = {id()},
-        .boot = boot_,
-        .incarnation = identity_.incarnation,
-        .seed = random_number(),
-        .protocol = options_.protocol,
-        .client_address = options_.client_address,
-        .version = options_.version,
-        .marked = disk.marked(),
-        .upgrades_if_new = !options_.begins_by_clock || globals().applied != 0,
-        .limits = options_.limits,
-        .skipped = options_.skipped_slots};
+    core::Core::Config config{.self = {id()},
+                              .boot = boot_,
+                              .incarnation = identity_.incarnation,
+                              .seed = random_number(),
+                              .protocol = options_.protocol,
+                              .client_address = options_.client_address,
+                              .version = options_.version,
+                              .marked = disk.marked(),
+                              .limits = options_.limits,
+                              .skipped = options_.skipped_slots};
     core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now(),
                   std::exchange(replayed_, {}));
     core_->on_log_cut(disk.log().oldest());

@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "core/core.h"
+#include "core/state/replay.h"
 #include "core/status.h"
 #include "daemon/node/disk.h"
 #include "daemon/node/node_options.h"
@@ -14,13 +15,19 @@
 
 namespace gavel::daemon {
 
+// Executes the chosen entries of the log that follow the machine's slot. It stops before anything
+// that the Core must handle: a corrupt entry, an undecodable command, or a slot in `skipped`.
+core::Replayed replay_log(const persistence::LogStore& log, statemachine::Machine& machine,
+                          const std::set<paxos::Slot>& skipped);
+
 // What a member finds in its data directory when it starts.
 struct RecoveredState {
     statemachine::Machine machine;  // It includes the replayed commands.
     paxos::Durable durable{};
     core::Replayed replayed{};
 };
-// Loads and verifies the state, and replays the log. The error is one line for an operator.
+// Loads and verifies the state, replays the log, and converts the storage of earlier versions. The
+// error is one line for an operator.
 Result<RecoveredState, persistence::StorageError> recover_state(const NodeOptions& options,
                                                                 persistence::LogStore& log,
                                                                 persistence::StateStore& state);

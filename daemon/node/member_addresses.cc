@@ -2,6 +2,7 @@
 
 #include "core/membership/roster.h"
 #include "daemon/logging/log.h"
+#include "daemon/node/access_setup.h"
 
 namespace gavel::daemon {
 
@@ -56,6 +57,11 @@ MemberNames MemberAddresses::names_of(paxos::MemberId peer) const {
     if (member_.lacks_state()) {
         if (const auto contacts = core::parse_contacts(member_.identity().contacts))
             add_from(*contacts, peer);
+    }
+    const auto rejected = rejected_keys(options_, member_.globals());
+    for (const auto& key : rejected) names.revoked_keys.push_back(key.sha256);
+    for (const auto& key : rejected) {
+        if (key.member == peer.number) std::erase(names.revoked_keys, key.sha256);
     }
     return names;
 }

@@ -10,11 +10,10 @@
 #include <optional>
 #include <string>
 #include <thread>
-#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "api/access_alarms.h"
+#include "api/resources/health.h"
 #include "base/thread_name.h"
 #include "core/membership/roster.h"
 #include "core/policy/lifecycle.h"
@@ -30,6 +29,7 @@
 #include "daemon/node/fatal_exit.h"
 #include "daemon/node/local_member.h"
 #include "daemon/node/peer_network.h"
+#include "daemon/node/process_memory.h"
 #include "daemon/node/published_state.h"
 #include "daemon/node/request_dispatcher.h"
 #include "daemon/node/snapshot_server.h"
@@ -129,6 +129,11 @@ public:
     statemachine::TimeMs time() const override { return published_.time(); }
     std::uint16_t leader() const override { return published_.leader.get(); }
     core::HistoryId history_id() const override { return published_.history_id(); }
+    core::HistoryId fingerprint() const override { return published_.fingerprint(); }
+    statemachine::Ptr<core::Endpoints> endpoints() const override {
+        return published_.endpoints.get();
+    }
+    bool is_cut_off() const override { return published_.is_cut_off.get(); }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -158,6 +163,7 @@ private:
     void install(statemachine::Machine snapshot);
     void on_installed(Disk::Fresh fresh);
     void retire(const std::string& reason);
+    void exit_once_clients_can_follow();
     void wait_until_followed(const std::shared_ptr<std::promise<void>>& done,
                              Clock::time_point deadline);
     void finish();
@@ -178,12 +184,14 @@ private:
     DiskMonitor monitor_{member_, lifecycle_, disk_};
     RequestDispatcher requests_{member_, lifecycle_, monitor_, clients_};
     AccessSetup access_{options_, member_, requests_, clients_, published_};
+    MemberKeys keys_{options_, member_, requests_};
     PeerNetwork network_{io_, options_, member_, lifecycle_, disk_, monitor_, network_callbacks()};
     BootstrapAgreement bootstrap_{options_, member_, lifecycle_, disk_, bootstrap_callbacks()};
     SnapshotServer snapshots_{member_.identity(), disk_, clients_, snapshot_callbacks()};
     Checkpointer checkpointer_{options_.log_retain, member_, lifecycle_, disk_, monitor_,
                                snapshots_};
     EventLogger events_;
+    core::EndpointList endpoints_;
 
     boost::asio::steady_timer timer_{io_};
     bool turn_scheduled_ = false;
@@ -234,7 +242,6 @@ PeerNetwork::Callbacks Node::Impl::network_callbacks() {
     return {.on_input = [this] { schedule_turn(); },
             .on_connected = [this] { on_peer_connected(); },
             .on_bootstrap_base = std::bind_front(&BootstrapAgreement::on_base, &bootstrap_),
-            .on_report = std::bind_front(&BootstrapAgreement::on_report, &bootstrap_),
             .on_removed = [this](const std::string& reason) { retire(reason); }};
 }
 
@@ -274,6 +281,7 @@ void Node::Impl::tick() {
     if (member_.core() != nullptr) {  // The turn may have begun an installation.
         checkpointer_.mark_level();
         access_.tick();
+        keys_.tick();
     }
     checkpointer_.tick();
     snapshots_.tick();
@@ -291,8 +299,9 @@ void Node::Impl::check_disk() {
         clients_.fail_but_stale_reads(core::Failure::Kind::overloaded);
         clients_.cut_watchers();
     }
-    // A snapshot that is opened on a full disk holds no space, but it blocks a merge in place.
-    if (transition.became_full() || disk_.state().bars_snapshots()) snapshots_.abort_all();
+    // A backup that holds no space continues, because it may be the last copy of the state.
+    if (transition.to == core::DiskState::full && disk_.state().bytes_held() > 0)
+        snapshots_.abort_all();
 }
 
 void Node::Impl::advance_time() {
@@ -308,6 +317,7 @@ void Node::Impl::report_status() {
     if (options_.alive) options_.alive(own);
     network_.observe(own);
     network_.send_condition(own);
+    published_.endpoints.set(endpoints_.update(own, monotonic_now()));
 
     if (member_.core() == nullptr || lifecycle_.is_leaving()) return;
     // The disk monitor logs this alarm at once, with its figures.
@@ -366,7 +376,7 @@ void Node::Impl::turn() {
     if (turn.snapshot && lifecycle_.is_leaving()) {
         // What the clients wait for is in the snapshot, and will not be executed here.
         clients_.fail(core::Failure::Kind::shutting_down);
-    } else if (turn.snapshot && network_.admission().may_install(*turn.snapshot)) {
+    } else if (turn.snapshot) {
         return install(std::move(*turn.snapshot));
     }
     checkpointer_.commit_if_much_is_unwritten();
@@ -383,6 +393,7 @@ void Node::Impl::publish_state(const core::Turn& turn) {
     network_.follow_members();
     published_.applied.set(globals.applied);
     published_.leader.set(member_.core()->leader().number);
+    published_.is_cut_off.set(member_.core()->is_cut_off());
     // The commit lets the directory show which bootstrap it belongs to.
     if (published_.set_history_id(member_.identity().cluster_id, globals))
         checkpointer_.request_commit();
@@ -408,8 +419,7 @@ void Node::Impl::send_and_write(core::Turn& turn) {
 void Node::Impl::request_backup(statemachine::Revision least, std::chrono::milliseconds timeout,
                                 std::function<void(core::BackupResult)> done) {
     if (member_.core() == nullptr || member_.lacks_state()) return done(requests_.rejection());
-    const core::DiskState state = monitor_.policy().state();
-    const bool is_full = state == core::DiskState::full || state == core::DiskState::full_for_state;
+    const bool is_full = monitor_.policy().state() == core::DiskState::full;
     checkpointer_.request_commit();
     snapshots_.request_backup(least, is_full ? 0 : member_.globals().applied, timeout,
                               std::move(done));
@@ -485,6 +495,7 @@ void Node::Impl::install(statemachine::Machine snapshot) {
     clients_.fail(core::Failure::Kind::no_leader);
     snapshots_.close_for_install();
     member_.end_core(std::move(snapshot));
+    release_freed_memory();  // The writer copies the snapshot's rows into the old state's place.
     published_.leader.set(0);
     clients_.cut_watchers();
     once_disk_is_idle([this, patience] {
@@ -614,8 +625,19 @@ void Node::Impl::retire(const std::string& reason) {
                      [this](bool found_space) {
                          // Without the mark, the others notify its next start.
                          if (!found_space) log::write(log::removal_not_recorded);
-                         if (options_.on_removed && !lifecycle_.is_leaving()) options_.on_removed();
+                         published_.endpoints.set(
+                             endpoints_.update(collect_status(), monotonic_now()));
+                         exit_once_clients_can_follow();
                      });
+}
+
+// Meanwhile the member rejects requests, and its responses name the remaining members.
+void Node::Impl::exit_once_clients_can_follow() {
+    if (!options_.on_removed || lifecycle_.is_leaving()) return;
+    if (endpoints_.may_leave(monotonic_now())) return options_.on_removed();
+    auto timer = std::make_shared<boost::asio::steady_timer>(io_, report_interval);
+    timer->async_wait(
+        [this, timer](const boost::system::error_code&) { exit_once_clients_can_follow(); });
 }
 
 // ---- Opening ------------------------------------------------------------------------------------
@@ -623,9 +645,6 @@ void Node::Impl::retire(const std::string& reason) {
 Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options options,
                                                                     persistence::LogStore log,
                                                                     persistence::StateStore state) {
-    // Protobuf sets itself up at its first use. Two threads at once would alarm the thread
-    // sanitizer, which does not see into that library.
-    std::ignore = proto::decode_globals({});
     DiskMonitor::prepare_process();
     auto recovered = recover_state(options, log, state);
     if (!recovered) return recovered.error();

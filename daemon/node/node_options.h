@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,7 +14,7 @@
 #include "core/core.h"
 #include "core/membership/address_book.h"
 #include "core/status.h"
-#include "daemon/peers/peer_tls.h"
+#include "daemon/peers/peer_options.h"
 #include "paxos/options.h"
 
 namespace gavel::daemon {
@@ -24,6 +25,7 @@ struct NodeOptions {
     std::vector<Address> peer_listen{};  // These are numeric.
     core::ConfiguredAddresses given{};
     PeerTls peer_tls{};
+    std::shared_ptr<tls::Keyring> client_keyring{};  // It is null if clients use plaintext.
     std::string client_address{};  // It is advertised to the other members and to clients.
     std::string host_name{};
     std::string version{};
@@ -40,6 +42,7 @@ struct NodeOptions {
     bool requires_access{};
     bool joins_with_access{};  // The same applies until the member has a state.
     std::optional<statemachine::AddToken> first_operator{};  // It is added to a new cluster.
+    std::vector<Alarm> listener_alarms{};  // These follow from the options, so they never end.
 
     // Node::open() calls this when it has read the directory, before any thread starts.
     std::function<void()> on_recovered{};

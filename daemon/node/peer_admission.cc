@@ -9,8 +9,42 @@
 #include "core/membership/roster.h"
 #include "daemon/logging/log.h"
 #include "daemon/node/clock.h"
+#include "proto/levels.h"
 
 namespace gavel::daemon {
+
+// A later Hello of the same start may report more writes.
+bool PeerStartRecorder::is_recorded(std::uint16_t member, const proto::Acquaintance& start) const {
+    const auto found = starts_.find(member);
+    return found != starts_.end() && writing_ != member &&
+           found->second.incarnation == start.incarnation && found->second.boot == start.boot &&
+           found->second.run == start.run;
+}
+
+void PeerStartRecorder::record(std::uint16_t member, const proto::Acquaintance& start, Time now,
+                               std::function<void(Outcome)> then) {
+    waiting_.push_back({now, std::move(then)});
+    if (writing_) return;
+    writing_ = member;
+    writing_since_ = now;
+    starts_[member] = start;
+    write_(member, start);
+}
+
+void PeerStartRecorder::on_written(bool found_space) {
+    if (writing_ && !found_space) forget(*writing_);
+    writing_.reset();
+    for (const Handshake& handshake : std::exchange(waiting_, {}))
+        handshake.then(found_space ? Outcome::written : Outcome::no_space);
+}
+
+void PeerStartRecorder::tick(Time now) {
+    while (!waiting_.empty() && now - waiting_.front().since >= wait_max) {
+        const Handshake handshake = std::move(waiting_.front());
+        waiting_.erase(waiting_.begin());
+        handshake.then(Outcome::timed_out);
+    }
+}
 
 PeerAdmission::PeerAdmission(const NodeOptions& options, LocalMember& member,
                              const core::Lifecycle& lifecycle, Disk& disk,
@@ -30,6 +64,12 @@ bool PeerAdmission::is_dismissed(std::uint16_t peer) const {
     return member_.core() != nullptr && member_.core()->is_dismissed(peer);
 }
 
+bool PeerAdmission::is_alone() const {
+    return std::ranges::all_of(member_.globals().epochs, [this](const statemachine::Epoch& epoch) {
+        return epoch.members.size() == 1 && epoch.members.front().id == member_.id();
+    });
+}
+
 const proto::Acquaintance* PeerAdmission::find_known(std::uint16_t peer,
                                                      std::uint64_t incarnation) const {
     const auto found = others_.known().find(peer);
@@ -46,6 +86,18 @@ bool PeerAdmission::is_verified(const proto::Hello& hello) const {
 std::optional<proto::Refusal> PeerAdmission::admit(const proto::Hello& hello) {
     if (member_.was_removed_before_joining(hello.member))
         return proto::Refusal{"it was no longer a member when this member joined"};
+    // Unknown IDs are heard because this member may be behind, which the only member cannot be. Its
+    // peer port would otherwise let anyone who reaches it bypass access control.
+    if (is_alone() && hello.member >= member_.globals().next_member &&
+        !others_.known().contains(hello.member)) {
+        return proto::Refusal{"it has not joined this single-member cluster"};
+    }
+    // A new cluster starts at the newest level, so all of its initial members must support that.
+    if (!may_vote() && proto::newest_level_in(hello.version) < statemachine::newest_level) {
+        return proto::Refusal{"its version lacks format level " +
+                              std::to_string(statemachine::newest_level) +
+                              ", at which a new cluster starts; upgrade its gaveld"};
+    }
     // Until the new run is admitted, the earlier one stays the known one. It may still vote, and a
     // copy of its directory would lack those votes.
     if (unrecorded_start_in(hello)) return std::nullopt;
@@ -159,26 +211,10 @@ bool PeerAdmission::may_vote() const {
            core::founder_may_vote(member_.id(), member_.globals(), others_);
 }
 
-// A member that joined through an older program cannot tell which peers belong to another cluster
-// with the same ID. It accepts only a state that includes all the members that it was told of, and
-// that has no other directory under its own ID.
-bool PeerAdmission::may_install(const statemachine::Machine& snapshot) const {
-    const auto contacts = core::parse_contacts(member_.identity().contacts);
-    if (was_given_directories_ || member_.globals().applied != 0 || !contacts || contacts->empty())
-        return true;
-    const auto pinned = core::recorded_incarnation(snapshot.globals(), member_.id());
-    return contacts->rbegin()->first.number < snapshot.globals().next_member &&
-           (pinned == 0 || pinned == member_.identity().incarnation);
-}
-
 void PeerAdmission::introduce_peers() {
     for (const auto& [peer, known] : others_.known()) {
         // A peer that this member was only told of may not be alive.
-        if (known.boot == 0) {
-            was_given_directories_ = true;
-        } else {
-            member_.core()->met({peer}, known.incarnation);
-        }
+        if (known.boot != 0) member_.core()->met({peer}, known.incarnation);
     }
 }
 

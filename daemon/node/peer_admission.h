@@ -2,8 +2,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
+#include <utility>
+#include <vector>
 
 #include "core/membership/acquaintances.h"
 #include "core/policy/disk_policy.h"
@@ -12,10 +16,50 @@
 #include "daemon/node/local_member.h"
 #include "daemon/node/member_addresses.h"
 #include "daemon/node/node_options.h"
-#include "daemon/node/peer_start_recorder.h"
 #include "daemon/peers/peers.h"
+#include "proto/acquaintance.h"
 
 namespace gavel::daemon {
+
+// A peer's start is written to the disk before the peer is admitted. This class tracks those writes
+// and the handshakes that wait for them, so that the core thread does not block. Owned by
+// PeerAdmission and used only on the core thread.
+class PeerStartRecorder {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+    // Begins a write, whose end the owner reports with on_written().
+    using Write = std::function<void(std::uint16_t member, const proto::Acquaintance&)>;
+    enum class Outcome : std::uint8_t { written, no_space, timed_out };
+    // This is shorter than a handshake's timeout, so that the peer receives the reason.
+    static constexpr std::chrono::seconds wait_max{1};
+
+    explicit PeerStartRecorder(Write write) : write_(std::move(write)) {}
+
+    bool is_recorded(std::uint16_t member, const proto::Acquaintance& start) const;
+    // `then` is called once, and not within this call.
+    void record(std::uint16_t member, const proto::Acquaintance& start, Time now,
+                std::function<void(Outcome)> then);
+    void on_written(bool found_space);
+    // Another record of that member is being written, and may replace its start on the disk.
+    void forget(std::uint16_t member) { starts_.erase(member); }
+    void tick(Time now);
+
+    const std::map<std::uint16_t, proto::Acquaintance>& starts() const { return starts_; }
+    bool is_writing() const { return writing_.has_value(); }
+    bool is_writing_since(Time time) const { return writing_ && writing_since_ <= time; }
+
+private:
+    struct Handshake {
+        Time since{};
+        std::function<void(Outcome)> then{};
+    };
+
+    Write write_;
+    std::map<std::uint16_t, proto::Acquaintance> starts_;  // All but `writing_` are durable.
+    std::optional<std::uint16_t> writing_;
+    Time writing_since_{};
+    std::vector<Handshake> waiting_;  // The earliest is first.
+};
 
 // Decides which peers are admitted and believed, and durably records their data directories and
 // runs (docs/design.md, "Identity"). Owned by PeerNetwork and used only on the core thread.
@@ -35,7 +79,6 @@ public:
     // Logs the first notice of each peer that is not believed.
     bool believes(const proto::Farewell& farewell);
     bool may_vote() const;
-    bool may_install(const statemachine::Machine& snapshot) const;
     // Passes the known data directories to a Core that has just started.
     void introduce_peers();
 
@@ -49,6 +92,7 @@ private:
     using Clock = std::chrono::steady_clock;
 
     bool is_dismissed(std::uint16_t peer) const;
+    bool is_alone() const;
     // Returns null unless the peer is known with that data directory.
     const proto::Acquaintance* find_known(std::uint16_t peer, std::uint64_t incarnation) const;
     std::optional<proto::Acquaintance> unrecorded_start_in(const proto::Hello& hello) const;
@@ -68,7 +112,6 @@ private:
     core::Acquaintances others_;
     PeerStartRecorder starts_;
     std::set<std::uint16_t> disbelieved_;
-    bool was_given_directories_ = false;  // The member that it joined through has listed them.
     Clock::time_point saved_at_ = Clock::now();
 };
 

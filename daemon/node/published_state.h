@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/hash.h"
 #include "core/gateway.h"
 #include "daemon/node/clock.h"
 
@@ -25,8 +24,7 @@ private:
     std::atomic<Number> value_{};
 };
 
-// An immutable object that one thread replaces and any thread reads. An atomic shared_ptr would not
-// do: in libstdc++ 12 its load() is not ordered before the next store.
+// An immutable object that one thread replaces and any thread reads.
 template <class Pointer>
 class PublishedPointer {
 public:
@@ -53,6 +51,8 @@ public:
     PublishedNumber<std::uint16_t> leader;
     PublishedPointer<statemachine::Ptr<statemachine::AccessState>> access;
     std::atomic<bool> is_retired = false;
+    PublishedNumber<bool> is_cut_off;
+    PublishedPointer<statemachine::Ptr<core::Endpoints>> endpoints;
 
     void set_schemas(std::vector<statemachine::Ptr<statemachine::Schema>> all) {
         using All = core::Gateway::Schemas::element_type;
@@ -71,16 +71,18 @@ public:
     // The ID never changes once the cluster is bootstrapped. Returns true when it is first set.
     bool set_history_id(std::string_view cluster_id, const statemachine::Globals& globals) {
         if (globals.founded_at == 0 || history_id() != 0) return false;
-        const auto hash = hash64(cluster_id, static_cast<std::uint64_t>(globals.founded_at));
-        history_id_.set(static_cast<core::HistoryId>(hash >> 32U) | 1U);
+        fingerprint_.set(core::fingerprint_of(cluster_id, globals));
+        history_id_.set(core::history_id_of(cluster_id, globals));
         return true;
     }
     core::HistoryId history_id() const { return history_id_.get(); }
+    core::HistoryId fingerprint() const { return fingerprint_.get(); }
 
 private:
     PublishedPointer<core::Gateway::Schemas> schemas_;
     PublishedNumber<statemachine::TimeMs> time_at_zero_;
     PublishedNumber<core::HistoryId> history_id_;
+    PublishedNumber<core::HistoryId> fingerprint_;
 };
 
 }  // namespace gavel::daemon

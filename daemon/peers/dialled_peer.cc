@@ -13,14 +13,13 @@ using boost::asio::ip::tcp;
 
 DialledPeer::DialledPeer(boost::asio::io_context& io, const PeerOptions& options,
                          paxos::MemberId member, Address address, Handshake& handshake,
-                         const PeerCallbacks& callbacks, IsTaken is_taken)
+                         const PeerCallbacks& callbacks)
     : io_(io),
       options_(options),
       member_(member),
       address_(std::move(address)),
       handshake_(handshake),
       callbacks_(callbacks),
-      is_taken_(std::move(is_taken)),
       timer_(io),
       backoff_(options.backoff_min, options.redial, options.seed ^ member.number),
       scheduler_(options.budget, options.pace) {}
@@ -63,9 +62,7 @@ void DialledPeer::arrange(std::vector<Address>& numeric) const {
                                       : found->second.until;
     };
     const auto now = std::chrono::steady_clock::now();
-    std::erase_if(numeric, [&](const Address& address) {
-        return until(address) > now || is_taken_(address);
-    });
+    std::erase_if(numeric, [&](const Address& address) { return until(address) > now; });
     std::ranges::stable_sort(numeric, {}, [&](const Address& address) {
         return std::pair(until(address), address != at_);
     });

@@ -17,13 +17,8 @@ namespace gavel::daemon {
 // The way to one other member: dials, shakes hands, sends, and begins anew when it breaks.
 class DialledPeer : public std::enable_shared_from_this<DialledPeer> {
 public:
-    // Whether another member is connected at that numeric address. One of the release at 705a2b5
-    // would drop that connection for a second one.
-    using IsTaken = std::function<bool(const Address&)>;
-
     DialledPeer(boost::asio::io_context& io, const PeerOptions& options, paxos::MemberId member,
-                Address address, Handshake& handshake, const PeerCallbacks& callbacks,
-                IsTaken is_taken);
+                Address address, Handshake& handshake, const PeerCallbacks& callbacks);
 
     void dial();
     // As its Hello says, which came from that numeric host.
@@ -57,7 +52,6 @@ public:
 
     bool connected() const { return up_; }
     bool speaks_plain() const { return up_ && connection_->session() == nullptr; }
-    statemachine::FormatLevel newest_level() const { return newest_level_; }
     std::chrono::steady_clock::time_point up_since() const { return up_since_; }
     const Address& reached_at() const { return at_; }
     std::string who() const;
@@ -96,7 +90,6 @@ private:
     std::map<Address, Doubt> doubts_{};
     Handshake& handshake_;
     const PeerCallbacks& callbacks_;
-    IsTaken is_taken_;
 
     boost::asio::steady_timer timer_;
     std::uint64_t turn_ = 0;  // Of the timer.

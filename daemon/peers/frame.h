@@ -41,8 +41,7 @@ struct FrameError {
     std::string what{};
 };
 
-std::string encode_frame(FrameKind kind, std::string_view payload);
-// The header alone, for a payload that stands in several pieces.
+// Returns the header for a payload that consists of these pieces.
 std::string encode_frame_header(FrameKind kind, std::span<const std::string> pieces);
 
 // What the payload of a batch begins with.

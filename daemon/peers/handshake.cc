@@ -4,6 +4,8 @@
 
 #include "daemon/logging/log.h"
 #include "proto/codec.h"
+#include "proto/levels.h"
+#include "tls/certificate.h"
 
 namespace gavel::daemon {
 namespace {
@@ -35,11 +37,16 @@ std::optional<proto::Refusal> Handshake::doubt_certificate(paxos::MemberId membe
     tls::Session* session = from.session();
     if (session == nullptr) return std::nullopt;
     if (!session->is_still_trusted()) return proto::Refusal{session->failure_reason()};
+    const MemberNames recorded = recorded_(member);
+    const tls::Certificate& shown = *session->certificate();
+    if (!recorded.revoked_keys.empty() &&
+        std::ranges::count(recorded.revoked_keys, shown.key_sha256()) > 0) {
+        return proto::Refusal{"its certificate for " + shown.display_name() +
+                              " has the key of a removed member; create one with a new key"};
+    }
     // A change of the recorded address must not cut a member off: undoing it needs a majority.
     if (from.named_member == member) return std::nullopt;
     // This member may be the one that is behind. It looks again when its state knows more.
-    const MemberNames recorded = recorded_(member);
-    const tls::Certificate& shown = *session->certificate();
     if (const std::string lack = recorded.describe_mismatch(shown); !lack.empty()) {
         return proto::Refusal{"its certificate for " + shown.display_name() + ' ' + lack};
     }
@@ -55,6 +62,13 @@ std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello, Conne
             "its format level is " + std::to_string(hello.format_level) + ", but member " +
             std::to_string(self_.member) + " supports levels up to " +
             std::to_string(statemachine::newest_level) + "; upgrade gaveld on that member"};
+    }
+    // The version decides, because the level of the state is low on a member that is behind.
+    if (const auto known = proto::newest_level_in(hello.version);
+        known < statemachine::oldest_served_level) {
+        return proto::Refusal{"its version supports format levels only up to " +
+                              std::to_string(known) +
+                              "; stop all members, replace their gaveld, and start them"};
     }
     if (hello.cluster_id != self_.cluster_id) {
         return differs("cluster", hello.cluster_id,

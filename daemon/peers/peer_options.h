@@ -1,21 +1,49 @@
 // The settings and callbacks of the transport. Peers owns them, and its connections refer to them.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/address.h"
 #include "daemon/peers/out_queue.h"
-#include "daemon/peers/peer_tls.h"
 #include "paxos/types.h"
 #include "proto/peer_message.h"
+#include "tls/keyring.h"
 
 namespace gavel::daemon {
+
+struct PeerTls {
+    std::shared_ptr<const tls::Keyring> keyring{};  // It is null if this member does not use TLS.
+    bool allows_plain = true;
+};
+
+// The names of a member. Its certificate must contain at least one of them.
+struct MemberNames {
+    std::string name{};  // This is empty if the state does not know the member.
+    // The recorded host comes first, followed by those in this member's options.
+    std::vector<std::string> hosts{};
+    // These belong to other members that were removed. A removed member may still use its own key,
+    // because that is how it learns of its removal.
+    std::vector<std::string> revoked_keys{};
+
+    // Returns the rest of a sentence about the certificate, or an empty string if it matches.
+    std::string describe_mismatch(const tls::Certificate& certificate) const {
+        const auto is_named = [&](const std::string& host) {
+            return certificate.matches_host(host);
+        };
+        if (name.empty() || certificate.has_name(name) || std::ranges::any_of(hosts, is_named))
+            return {};
+        return "does not name the member " + name +
+               (hosts.empty() ? "" : " or its recorded host " + hosts.front());
+    }
+};
 
 struct PeerOptions {
     proto::Hello self{};

@@ -1,17 +1,10 @@
 #include "daemon/peers/peers.h"
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <list>
+#include <algorithm>
 #include <utility>
 
 #include "daemon/logging/log.h"
-#include "daemon/peers/accepted_peer.h"
-#include "daemon/peers/dialled_peer.h"
-#include "net/listen.h"
 #include "proto/codec.h"
-#include "proto/levels.h"
 
 namespace gavel::daemon {
 
@@ -25,88 +18,14 @@ constexpr std::size_t dialled_max = 256;  // Members, and some that are unknown 
 
 }  // namespace
 
-class Peers::Impl {
-public:
-    Impl(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks);
-    ~Impl() { stop(); }
-
-    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& numeric);
-    void start();
-    void stop();
-    void begin_anew(proto::Hello self, std::map<paxos::MemberId, Address> others);
-    void set_others(const std::map<paxos::MemberId, Address>& others);
-    void set_level(statemachine::FormatLevel level);
-    void redirect(paxos::MemberId member, const Address& address);
-    bool send(paxos::MemberId to, const proto::PeerMessage& message, bool is_awaited);
-    void flush();
-    void await_all() {
-        for (const auto& [member, peer] : dialled_) peer->await_all();
-    }
-    void set_bulk_budget(std::size_t bytes) {
-        for (const auto& [member, peer] : dialled_) peer->set_bulk_budget(bytes);
-    }
-    void on_leader(paxos::Ballot ballot) { leading_ = ballot; }
-    bool connected(paxos::MemberId member) const;
-    bool has_dialled(paxos::MemberId member) const { return accepted_.contains(member); }
-    void call_on(paxos::MemberId member, const Address& address);
-    void hang_up_on(paxos::MemberId member) {
-        if (const auto peer = accepted_.extract(member)) peer.mapped()->close();
-    }
-    Address reached_at(paxos::MemberId member) const { return dialled_.at(member)->reached_at(); }
-    void complain_of_one_way_links();
-    void review_wires();
-    std::set<paxos::MemberId> plain_members() const;
-    std::uint64_t dropped() const;
-
-private:
-    struct Listener {
-        net::Acceptor acceptor;
-        boost::asio::steady_timer pause;
-    };
-
-    void accept(Listener& listener);
-    void dial_others();
-    void close_connections();
-    void take(tcp::socket socket);
-    std::shared_ptr<DialledPeer> way_to(paxos::MemberId member, const Address& address);
-    void dial(paxos::MemberId member, const Address& address);
-    void on_welcome(AcceptedPeer& peer, const proto::Hello& hello);
-    void on_in_use(AcceptedPeer& peer);
-    void on_gone(AcceptedPeer& peer);
-    void turn_to(const proto::PeerMessage& message);
-    void flush_at(SendScheduler::Time due);
-
-    boost::asio::io_context& io_;
-    PeerOptions options_;
-    const PeerCallbacks callbacks_;
-    Handshake handshake_;
-    std::list<Listener> listeners_{};
-    // Refers to nothing once stop() has run: an operation that ends later finds it gone.
-    std::shared_ptr<Impl*> alive_ = std::make_shared<Impl*>(this);
-    std::map<paxos::MemberId, std::shared_ptr<DialledPeer>> dialled_{};
-    std::set<std::shared_ptr<AcceptedPeer>> strangers_{};
-    std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> accepted_{};
-    std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> successors_{};  // Not in use yet.
-    std::map<paxos::MemberId, std::size_t> calls_{};                         // On removed members.
-    boost::asio::steady_timer flush_timer_{io_};
-    SendScheduler::Time flush_due_ = SendScheduler::Time::max();
-    paxos::Ballot leading_{};
-    std::uint64_t dropped_before_ = 0;  // By connections that are closed.
-
-    // An Accept goes to all members in a row, and is encoded once.
-    std::optional<paxos::Accept> last_accept_{};
-    std::optional<PayloadId> payload_{};
-    std::string encoded_{};  // Empty: not yet.
-};
-
-Peers::Impl::Impl(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks)
+Peers::Peers(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks)
     : io_(io),
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
       handshake_(options_.self, options_.writes, callbacks_.admit, callbacks_.defer,
                  options_.names_of, options_.initial_cluster) {}
 
-Result<std::uint16_t, ConfigError> Peers::Impl::listen(const std::vector<Address>& numeric) {
+Result<std::uint16_t, ConfigError> Peers::listen(const std::vector<Address>& numeric) {
     auto bound = net::listen_on(io_, numeric);
     if (!bound) return bound.error();
     for (auto& acceptor : bound->acceptors)
@@ -114,40 +33,34 @@ Result<std::uint16_t, ConfigError> Peers::Impl::listen(const std::vector<Address
     return bound->port;
 }
 
-void Peers::Impl::start() {
+void Peers::start() {
     for (Listener& listener : listeners_) accept(listener);
     dial_others();
 }
 
-void Peers::Impl::dial_others() {
+void Peers::dial_others() {
     for (const auto& [member, address] : options_.others) dial(member, address);
 }
 
-void Peers::Impl::begin_anew(proto::Hello self, std::map<paxos::MemberId, Address> others) {
+void Peers::begin_anew(proto::Hello self, std::map<paxos::MemberId, Address> others) {
     close_connections();
     handshake_.set_self(std::move(self));
     options_.others = std::move(others);
     dial_others();
 }
 
-std::shared_ptr<DialledPeer> Peers::Impl::way_to(paxos::MemberId member, const Address& address) {
-    const auto is_taken = [this](const Address& numeric) {
-        return std::ranges::any_of(dialled_, [&](const auto& one) {
-            return one.second->connected() && one.second->reached_at() == numeric;
-        });
-    };
-    return std::make_shared<DialledPeer>(io_, options_, member, address, handshake_, callbacks_,
-                                         is_taken);
+std::shared_ptr<DialledPeer> Peers::way_to(paxos::MemberId member, const Address& address) {
+    return std::make_shared<DialledPeer>(io_, options_, member, address, handshake_, callbacks_);
 }
 
-void Peers::Impl::dial(paxos::MemberId member, const Address& address) {
+void Peers::dial(paxos::MemberId member, const Address& address) {
     auto& peer = dialled_[member];
     if (peer && !peer->gone()) return;
     peer = way_to(member, address);
     peer->dial();
 }
 
-void Peers::Impl::set_others(const std::map<paxos::MemberId, Address>& others) {
+void Peers::set_others(const std::map<paxos::MemberId, Address>& others) {
     for (const auto& [member, address] : others) {
         if (member.number != handshake_.self().member) dial(member, address);
     }
@@ -157,7 +70,7 @@ void Peers::Impl::set_others(const std::map<paxos::MemberId, Address>& others) {
     std::erase_if(dialled_, [](const auto& entry) { return entry.second->gone(); });
 }
 
-void Peers::Impl::set_level(statemachine::FormatLevel level) {
+void Peers::set_level(statemachine::FormatLevel level) {
     handshake_.set_level(level);
     // Copies, for a connection that ends leaves its map.
     for (const auto& [member, peer] : std::map(dialled_)) peer->demand(level);
@@ -166,18 +79,18 @@ void Peers::Impl::set_level(statemachine::FormatLevel level) {
     }
 }
 
-void Peers::Impl::redirect(paxos::MemberId member, const Address& address) {
+void Peers::redirect(paxos::MemberId member, const Address& address) {
     const auto found = dialled_.find(member);
     if (found == dialled_.end()) return;
     found->second->is_at(address, {});
     found->second->hurry();
 }
 
-void Peers::Impl::accept(Listener& listener) {
+void Peers::accept(Listener& listener) {
     listener.acceptor.async_accept(
         [alive = alive_, &listener](boost::system::error_code error, tcp::socket socket) {
             if (*alive == nullptr) return;
-            Impl& self = **alive;
+            Peers& self = **alive;
             if (!error) {
                 self.take(std::move(socket));
                 return self.accept(listener);
@@ -191,7 +104,7 @@ void Peers::Impl::accept(Listener& listener) {
         });
 }
 
-void Peers::Impl::take(tcp::socket socket) {
+void Peers::take(tcp::socket socket) {
     if (strangers_.size() >= strangers_max) {
         return handshake_.complain("listener", log::peer_connection_rejected,
                                    "too many connections are waiting for their handshake");
@@ -207,7 +120,7 @@ void Peers::Impl::take(tcp::socket socket) {
     peer->start(std::move(socket));
 }
 
-void Peers::Impl::on_welcome(AcceptedPeer& peer, const proto::Hello& hello) {
+void Peers::on_welcome(AcceptedPeer& peer, const proto::Hello& hello) {
     strangers_.erase(peer.shared_from_this());
     // The newest wins: an older connection is one whose end has not been noticed yet. But within
     // one run only once it is used: its owner may look for another member that had this address.
@@ -227,21 +140,21 @@ void Peers::Impl::on_welcome(AcceptedPeer& peer, const proto::Hello& hello) {
     known->second->hurry();
 }
 
-void Peers::Impl::on_in_use(AcceptedPeer& peer) {
+void Peers::on_in_use(AcceptedPeer& peer) {
     const auto waiting = successors_.find(peer.member());
     if (waiting == successors_.end() || waiting->second.get() != &peer) return;
     if (const auto older = std::exchange(accepted_[peer.member()], waiting->second)) older->close();
     successors_.erase(waiting);
 }
 
-void Peers::Impl::on_gone(AcceptedPeer& peer) {
+void Peers::on_gone(AcceptedPeer& peer) {
     strangers_.erase(peer.shared_from_this());
     for (auto* peers : {&accepted_, &successors_}) {
         std::erase_if(*peers, [&](const auto& one) { return one.second.get() == &peer; });
     }
 }
 
-void Peers::Impl::call_on(paxos::MemberId member, const Address& address) {
+void Peers::call_on(paxos::MemberId member, const Address& address) {
     auto& peer = dialled_[member];
     if (peer && !peer->gone()) return;
     // A call goes to whoever accepts first, and that may be a stranger. So the addresses take
@@ -252,7 +165,11 @@ void Peers::Impl::call_on(paxos::MemberId member, const Address& address) {
     peer->dial_once();
 }
 
-void Peers::Impl::complain_of_one_way_links() {
+void Peers::hang_up_on(paxos::MemberId member) {
+    if (const auto peer = accepted_.extract(member)) peer.mapped()->close();
+}
+
+void Peers::complain_of_one_way_links() {
     const auto long_ago = std::chrono::steady_clock::now() - 2 * options_.handshake_timeout;
     for (const auto& [member, peer] : dialled_) {
         if (!peer->connected() || peer->up_since() > long_ago || accepted_.contains(member) ||
@@ -264,7 +181,7 @@ void Peers::Impl::complain_of_one_way_links() {
     }
 }
 
-void Peers::Impl::review_wires() {
+void Peers::review_wires() {
     if (!options_.tls.keyring) return;
     // Copies, for a connection that ends leaves its map.
     for (const auto& peers : {accepted_, successors_}) {
@@ -276,7 +193,7 @@ void Peers::Impl::review_wires() {
     }
 }
 
-std::set<paxos::MemberId> Peers::Impl::plain_members() const {
+std::set<paxos::MemberId> Peers::plain_members() const {
     std::set<paxos::MemberId> plain;
     for (const auto& [member, peer] : dialled_) {
         if (peer->speaks_plain()) plain.insert(member);
@@ -287,13 +204,13 @@ std::set<paxos::MemberId> Peers::Impl::plain_members() const {
     return plain;
 }
 
-void Peers::Impl::stop() {
+void Peers::stop() {
     *alive_ = nullptr;
     listeners_.clear();
     close_connections();
 }
 
-void Peers::Impl::close_connections() {
+void Peers::close_connections() {
     dropped_before_ = dropped();
     for (const auto& [member, peer] : dialled_) peer->close();
     for (const auto& [member, peer] : accepted_) peer->close();
@@ -304,7 +221,7 @@ void Peers::Impl::close_connections() {
     accepted_.clear();
 }
 
-void Peers::Impl::turn_to(const proto::PeerMessage& message) {
+void Peers::turn_to(const proto::PeerMessage& message) {
     const auto* accept = std::get_if<paxos::Accept>(std::get_if<paxos::Message>(&message));
     if (accept != nullptr && last_accept_ == *accept) return;
     last_accept_ = accept != nullptr ? std::optional(*accept) : std::nullopt;
@@ -312,18 +229,17 @@ void Peers::Impl::turn_to(const proto::PeerMessage& message) {
     encoded_.clear();
 }
 
-bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message, bool is_awaited) {
+bool Peers::send(paxos::MemberId to, const proto::PeerMessage& message, bool is_awaited) {
     const auto found = dialled_.find(to);
     if (found == dialled_.end() || !found->second->connected()) return false;
-    if (proto::level_of(message) > found->second->newest_level()) return false;
     turn_to(message);
     if (payload_ && found->second->is_in_flight(*payload_)) return false;
-    // Only an Accept keeps its encoding for the next receiver, and it has one form at all levels.
-    if (encoded_.empty()) encoded_ = proto::encode_for(found->second->newest_level(), message);
+    // Only an Accept keeps its encoding for the next receiver.
+    if (encoded_.empty()) encoded_ = proto::encode(message);
     return found->second->send(urgency(message), encoded_, payload_, is_awaited);
 }
 
-void Peers::Impl::flush() {
+void Peers::flush() {
     last_accept_.reset();
     const auto now = std::chrono::steady_clock::now();
     auto due = SendScheduler::Time::max();
@@ -332,7 +248,7 @@ void Peers::Impl::flush() {
 }
 
 // Most held messages leave with an awaited one. The timer stays set then, for to change it is dear.
-void Peers::Impl::flush_at(SendScheduler::Time due) {
+void Peers::flush_at(SendScheduler::Time due) {
     if (due >= flush_due_) return;
     flush_due_ = due;
     flush_timer_.expires_at(due);
@@ -343,53 +259,23 @@ void Peers::Impl::flush_at(SendScheduler::Time due) {
     });
 }
 
-bool Peers::Impl::connected(paxos::MemberId member) const {
+void Peers::await_all() {
+    for (const auto& [member, peer] : dialled_) peer->await_all();
+}
+
+void Peers::set_bulk_budget(std::size_t bytes) {
+    for (const auto& [member, peer] : dialled_) peer->set_bulk_budget(bytes);
+}
+
+bool Peers::connected(paxos::MemberId member) const {
     const auto found = dialled_.find(member);
     return found != dialled_.end() && found->second->connected();
 }
 
-std::uint64_t Peers::Impl::dropped() const {
+std::uint64_t Peers::dropped() const {
     std::uint64_t count = dropped_before_;
     for (const auto& [member, peer] : dialled_) count += peer->dropped();
     return count;
 }
-
-Peers::Peers(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks)
-    : impl_(std::make_unique<Impl>(io, std::move(options), std::move(callbacks))) {}
-Peers::~Peers() = default;
-
-Result<std::uint16_t, ConfigError> Peers::listen(const std::vector<Address>& numeric) {
-    return impl_->listen(numeric);
-}
-void Peers::start() { impl_->start(); }
-void Peers::stop() { impl_->stop(); }
-void Peers::begin_anew(proto::Hello self, std::map<paxos::MemberId, Address> others) {
-    impl_->begin_anew(std::move(self), std::move(others));
-}
-void Peers::set_others(const std::map<paxos::MemberId, Address>& others) {
-    impl_->set_others(others);
-}
-void Peers::set_level(statemachine::FormatLevel level) { impl_->set_level(level); }
-void Peers::redirect(paxos::MemberId member, const Address& address) {
-    impl_->redirect(member, address);
-}
-bool Peers::send(paxos::MemberId to, const proto::PeerMessage& message, bool is_awaited) {
-    return impl_->send(to, message, is_awaited);
-}
-void Peers::flush() { impl_->flush(); }
-void Peers::await_all() { impl_->await_all(); }
-void Peers::set_bulk_budget(std::size_t bytes) { impl_->set_bulk_budget(bytes); }
-void Peers::on_leader(paxos::Ballot ballot) { impl_->on_leader(ballot); }
-bool Peers::connected(paxos::MemberId member) const { return impl_->connected(member); }
-bool Peers::has_dialled(paxos::MemberId member) const { return impl_->has_dialled(member); }
-void Peers::call_on(paxos::MemberId member, const Address& address) {
-    impl_->call_on(member, address);
-}
-void Peers::hang_up_on(paxos::MemberId member) { impl_->hang_up_on(member); }
-Address Peers::reached_at(paxos::MemberId member) const { return impl_->reached_at(member); }
-void Peers::complain_of_one_way_links() { impl_->complain_of_one_way_links(); }
-void Peers::review_wires() { impl_->review_wires(); }
-std::set<paxos::MemberId> Peers::plain_members() const { return impl_->plain_members(); }
-std::uint64_t Peers::dropped() const { return impl_->dropped(); }
 
 }  // namespace gavel::daemon

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <boost/asio/steady_timer.hpp>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <set>
@@ -8,13 +10,12 @@
 
 #include "base/address.h"
 #include "base/result.h"
+#include "daemon/peers/accepted_peer.h"
+#include "daemon/peers/dialled_peer.h"
 #include "daemon/peers/peer_options.h"
+#include "net/sockets.h"
 #include "paxos/types.h"
 #include "proto/peer_message.h"
-
-namespace boost::asio {
-class io_context;
-}
 
 namespace gavel::daemon {
 
@@ -30,7 +31,7 @@ namespace gavel::daemon {
 class Peers {
 public:
     Peers(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks);
-    ~Peers();
+    ~Peers() { stop(); }
     Peers(const Peers&) = delete;
     Peers& operator=(const Peers&) = delete;
 
@@ -71,12 +72,13 @@ public:
     // Changes how much bulk data may be queued for each of the present members.
     void set_bulk_budget(std::size_t bytes);
     // What is forwarded from here on is for the leader of that ballot.
-    void on_leader(paxos::Ballot ballot);
+    void on_leader(paxos::Ballot ballot) { leading_ = ballot; }
 
     bool connected(paxos::MemberId member) const;
-    bool has_dialled(paxos::MemberId member) const;  // And that connection is still open.
+    // The member has dialled this one, and that connection is still open.
+    bool has_dialled(paxos::MemberId member) const { return accepted_.contains(member); }
     // The numeric address at which a connected member answered.
-    Address reached_at(paxos::MemberId member) const;
+    Address reached_at(paxos::MemberId member) const { return dialled_.at(member)->reached_at(); }
     // Logs the members that have long been reached, and do not reach this one.
     void complain_of_one_way_links();
     // Due a few times a second. Ends connections whose certificates count no more, and plain ones
@@ -88,8 +90,44 @@ public:
     std::uint64_t dropped() const;
 
 private:
-    class Impl;
-    std::unique_ptr<Impl> impl_;
+    struct Listener {
+        net::Acceptor acceptor;
+        boost::asio::steady_timer pause;
+    };
+
+    void accept(Listener& listener);
+    void dial_others();
+    void close_connections();
+    void take(boost::asio::ip::tcp::socket socket);
+    std::shared_ptr<DialledPeer> way_to(paxos::MemberId member, const Address& address);
+    void dial(paxos::MemberId member, const Address& address);
+    void on_welcome(AcceptedPeer& peer, const proto::Hello& hello);
+    void on_in_use(AcceptedPeer& peer);
+    void on_gone(AcceptedPeer& peer);
+    void turn_to(const proto::PeerMessage& message);
+    void flush_at(SendScheduler::Time due);
+
+    boost::asio::io_context& io_;
+    PeerOptions options_;
+    const PeerCallbacks callbacks_;
+    Handshake handshake_;
+    std::list<Listener> listeners_{};
+    // Refers to nothing once stop() has run: an operation that ends later finds it gone.
+    std::shared_ptr<Peers*> alive_ = std::make_shared<Peers*>(this);
+    std::map<paxos::MemberId, std::shared_ptr<DialledPeer>> dialled_{};
+    std::set<std::shared_ptr<AcceptedPeer>> strangers_{};
+    std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> accepted_{};
+    std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> successors_{};  // Not in use yet.
+    std::map<paxos::MemberId, std::size_t> calls_{};                         // On removed members.
+    boost::asio::steady_timer flush_timer_{io_};
+    SendScheduler::Time flush_due_ = SendScheduler::Time::max();
+    paxos::Ballot leading_{};
+    std::uint64_t dropped_before_ = 0;  // By connections that are closed.
+
+    // An Accept goes to all members in a row, and is encoded once.
+    std::optional<paxos::Accept> last_accept_{};
+    std::optional<PayloadId> payload_{};
+    std::string encoded_{};  // Empty: not yet.
 };
 
 }  // namespace gavel::daemon

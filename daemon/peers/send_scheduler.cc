@@ -12,15 +12,11 @@ bool SendScheduler::push(Urgency urgency, std::string_view message,
                          std::optional<PayloadId> payload, bool is_awaited, Time now) {
     if (!queue_.push(urgency, message, payload)) return false;
     is_awaited_ = is_awaited_ || is_awaited;
-    if (payload) {
-        turn_time_ = turn_time_.value_or(now);
-        queued_at_.emplace(*payload, *turn_time_);
-    }
+    if (payload) queued_at_.emplace(*payload, now);
     return true;
 }
 
 std::optional<SendScheduler::Time> SendScheduler::end_turn(Time now) {
-    turn_time_.reset();
     if (is_awaited_ || queue_.empty() || !queue_.is_short() || now >= next_frame_at_)
         return std::nullopt;
     // Otherwise a commit notice would overtake its values, and the peer would request them.
@@ -55,24 +51,16 @@ void SendScheduler::on_acknowledged(std::uint64_t bytes, Time now) {
         return now + std::min<Time::duration>(factor * took, response_time_max);
     };
     while (!unacknowledged_.empty() && unacknowledged_.front().end <= bytes) {
-        const std::vector<PayloadId>& payloads = unacknowledged_.front().payloads;
-        for (auto first = payloads.begin(); first != payloads.end();) {
-            const Time until = deadline(*first);
-            const auto differs = [&](const PayloadId& next) { return deadline(next) != until; };
-            const auto end = std::find_if(first + 1, payloads.end(), differs);
-            unanswered_.push({until, {first, end}});
-            first = end;
-        }
+        for (const PayloadId& payload : unacknowledged_.front().payloads)
+            unanswered_.push({deadline(payload), payload});
         unacknowledged_.pop_front();
     }
-    for (; !unanswered_.empty() && unanswered_.top().until <= now; unanswered_.pop()) {
-        for (const PayloadId& payload : unanswered_.top().payloads) queued_at_.erase(payload);
-    }
+    for (; !unanswered_.empty() && unanswered_.top().until <= now; unanswered_.pop())
+        queued_at_.erase(unanswered_.top().payload);
 }
 
 void SendScheduler::on_disconnected() {
     queue_.clear();
-    turn_time_.reset();
     queued_at_.clear();
     unacknowledged_.clear();
     unanswered_ = {};
@@ -127,8 +115,7 @@ void SendScheduler::Priority::record(Ranking& ranking, Response response) {
 bool SendScheduler::Priority::is_in_fastest_quorum(const Ranking& ranking, paxos::MemberId member) {
     if (ranking.empty()) return true;
     const auto quorum = std::span(ranking).first(ranking.size() / 2 + 1);
-    return quorum.back().number == 0 ||
-           std::ranges::find(quorum, member, &Response::from) != quorum.end();
+    return quorum.back().number == 0 || std::ranges::contains(quorum, member, &Response::from);
 }
 
 }  // namespace gavel::daemon

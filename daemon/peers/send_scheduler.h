@@ -60,7 +60,7 @@ private:
     };
     struct Unanswered {
         Time until{};
-        std::vector<PayloadId> payloads{};
+        PayloadId payload{};
         bool operator<(const Unanswered& other) const { return until > other.until; }
     };
 
@@ -69,8 +69,6 @@ private:
     Time::duration interval_;
     Time next_frame_at_ = Time::min();
 
-    // The payloads of a turn share one time, so that they also share an entry in `unanswered_`.
-    std::optional<Time> turn_time_;
     boost::unordered_flat_map<PayloadId, Time> queued_at_;
     std::deque<Unacknowledged> unacknowledged_;
     std::priority_queue<Unanswered> unanswered_;  // The earliest is on top.

@@ -1,31 +1,28 @@
 #include "daemon/process/notify.h"
 
 #include <systemd/sd-daemon.h>
-#include <time.h>
+
+#include <algorithm>
 
 namespace gavel::daemon::notify {
 namespace {
 
 void tell_systemd(const std::string& state) { static_cast<void>(sd_notify(0, state.c_str())); }
 
-// A status is one line: what follows a line's end would be read as another assignment.
-std::string one_line(std::string text) {
-    for (char& c : text) {
-        if (static_cast<unsigned char>(c) < 0x20) c = ' ';
-    }
-    return text;
-}
-
 }  // namespace
 
 void ready() { tell_systemd("READY=1"); }
 
-void status(const std::string& text) { tell_systemd("STATUS=" + one_line(text)); }
+// A status is one line: what follows a line's end would be read as another assignment.
+void status(std::string text) {
+    const auto is_control = [](unsigned char c) { return c < 0x20; };
+    std::ranges::replace_if(text, is_control, ' ');
+    tell_systemd("STATUS=" + text);
+}
 
 void reloading() {
-    timespec now{};
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    const auto usec = now.tv_sec * 1'000'000 + now.tv_nsec / 1'000;
+    const auto usec =
+        std::chrono::steady_clock::now().time_since_epoch() / std::chrono::microseconds(1);
     tell_systemd("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(usec));
 }
 

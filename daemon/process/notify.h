@@ -11,7 +11,7 @@ namespace gavel::daemon::notify {
 // Recovered and listening. Not: elected. The status stays, for it is told only when it changes.
 void ready();
 // One line about what goes on, for `systemctl status`.
-void status(const std::string& text);
+void status(std::string text);
 void reloading();
 void stopping();
 // Start or stop takes longer: this much from now on.

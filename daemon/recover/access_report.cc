@@ -50,9 +50,9 @@ std::vector<std::string> identities_of(const statemachine::Issuer& issuer) {
 std::string access_report_text(const statemachine::AccessState& access_state) {
     if (!access_state.is_on()) return {};
     std::string text =
-        "Access control at that slot is listed below. --access keep restores all of it, including "
-        "credentials\nthat were revoked later. After --access reset, only the Unix socket has "
-        "access.\n";
+        "Access control at that slot is listed below. Only --access reset discards it. Otherwise "
+        "all of "
+        "it\nis restored, including credentials that were revoked later.\n";
     auto tokens = tokens_by_identity(access_state);
     const auto listed = [](const char* what, const std::vector<std::string>& names) {
         return names.empty() ? std::string()

@@ -2,9 +2,10 @@
 
 #include <string_view>
 
+#include "api/durations.h"
 #include "base/address.h"
 #include "daemon/logging/complaint.h"
-#include "net/local_socket.h"
+#include "net/sockets.h"
 #include "persistence/folder.h"
 
 namespace gavel::daemon {
@@ -35,8 +36,8 @@ std::string tls_options(const std::string& name, bool requires_access) {
 }  // namespace
 
 RecoveredAccess recovered_access(const statemachine::AccessState& old, bool is_kept) {
-    if (!old.is_on()) return RecoveredAccess::off;
     if (!is_kept) return RecoveredAccess::reset;
+    if (!old.is_on()) return RecoveredAccess::off;
     return old.is_narrowed() ? RecoveredAccess::restricted : RecoveredAccess::unrestricted;
 }
 
@@ -55,19 +56,29 @@ std::string create_instructions(const std::string& old_cluster_id,
         "\n    --make-cluster DIRECTORY --peer-address HOST:PORT --accept-loss " + old_cluster_id;
     const std::string text =
         "To create a new cluster, run this command again with these options added:\n" + options;
-    if (!old.is_on()) return text + '\n';
+    if (!old.is_narrowed()) {
+        return text +
+               " --access reset\n\nThis state gives every client full access, and --access reset "
+               "admits only the Unix socket.\nFor a cluster without access control, use --access "
+               "open instead.\n";
+    }
     return text +
            " --access keep\n\nTo discard the identities, access tokens and policies, use --access "
            "reset instead.\n";
 }
 
 std::string created_text(const fs::path& folder, const persistence::Identity& made,
-                         statemachine::Revision base) {
+                         statemachine::Revision base, statemachine::DurationMs lock_pause) {
+    const std::string pause =
+        lock_pause == 0 ? ""
+                        : "It grants no locks in its first " +
+                              api::format_duration(std::chrono::milliseconds(lock_pause)) +
+                              ", so that the holders of the old cluster can stop.\n";
     return "Created " + one_line(folder.string()) + ": member " + std::to_string(made.member) +
            " (" + made.name + "), the only member of cluster " + made.cluster_id +
            ", at format level " + std::to_string(made.format_level) +
-           ".\nAll of its revisions and fencing tokens are above " + std::to_string(base) +
-           ".\n\nNext steps\n";
+           ".\nAll of its revisions and fencing tokens are above " + std::to_string(base) + ".\n" +
+           pause + "\nNext steps\n";
 }
 
 std::string start_instructions(const fs::path& folder, const persistence::Identity& made,

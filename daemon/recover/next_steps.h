@@ -30,7 +30,7 @@ std::string create_instructions(const std::string& old_cluster_id,
 
 // Describes the new member, and ends with the heading of the next steps.
 std::string created_text(const std::filesystem::path& folder, const persistence::Identity& made,
-                         statemachine::Revision base);
+                         statemachine::Revision base, statemachine::DurationMs lock_pause);
 
 // Returns the step that starts the new member. The state does not record whether the old cluster
 // used TLS, so there is one command with TLS and one without.

@@ -11,16 +11,16 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "core/history_id.h"
 #include "core/membership/address_book.h"
-#include "core/membership/bootstrap.h"
 #include "core/membership/roster.h"
 #include "daemon/logging/complaint.h"
 #include "daemon/node/clock.h"
-#include "daemon/recover/directory_consistency.h"
 #include "daemon/recover/reachability.h"
 #include "daemon/recover/recover_report.h"
 #include "daemon/recover/recovery.h"
 #include "daemon/recover/restore.h"
+#include "daemon/recover/witness.h"
 #include "daemon/startup/bootstrap.h"
 #include "persistence/failure.h"
 #include "persistence/new_member.h"
@@ -59,10 +59,9 @@ void watch_no_more() {
     for (const int signal : {SIGBUS, SIGSEGV}) std::signal(signal, SIG_DFL);
 }
 
-// Members that lost their directories may have founded a cluster anew meanwhile, by the clock.
-// Services that check tokens remember those of that one, too.
-statemachine::Revision given_out(const RecoverOptions& options) {
-    return std::max(options.above, core::base_at(wall_now(), 0));
+statemachine::DurationMs lock_pause(const RecoverOptions& options,
+                                    const statemachine::Machine& state) {
+    return options.lock_pause.value_or(statemachine::safe_lock_pause(state));
 }
 
 using Refusal = std::optional<std::string>;
@@ -76,13 +75,14 @@ Refusal unfit_for_making(const RecoverOptions& options, const std::string& clust
         return "no cluster was created: the data does not belong to cluster " +
                *options.accept_loss + "; use " + want;
     }
-    if (state.access()->is_on() && !options.keeps_access) {
-        return "no cluster was created: access control is enabled, so review the identities in the "
-               "report and add --access keep or --access reset";
-    }
-    if (!state.access()->is_on() && options.keeps_access == false) {
-        return "no cluster was created: access control is not enabled in this state, so there is "
-               "nothing to reset; omit --access and start the member with --require-access";
+    // The state may be older than the restriction of the cluster that it comes from.
+    const bool is_open = !state.access()->is_narrowed();
+    if (options.access != AccessChoice::reset &&
+        options.access != (is_open ? AccessChoice::open : AccessChoice::keep)) {
+        return is_open ? "no cluster was created: this state gives every client full access; use "
+                         "--access reset to admit only the Unix socket, or --access open"
+                       : "no cluster was created: access control is enabled, so review the "
+                         "identities in the report and use --access keep or --access reset";
     }
     if (const auto error = persistence::unfit_for_state(*options.make_cluster)) return error->what;
     return std::nullopt;
@@ -163,29 +163,28 @@ persistence::Identity recovered_identity(const RecoverOptions& options,
             .member = number,
             .incarnation = random_number() | 1,
             .alpha = globals.alpha,
-            .format_level = globals.level,
+            .format_level = statemachine::newest_level,
             .initial_cluster = name + '=' + address,
             .peer_address = address};
 }
 
 std::optional<persistence::StorageError> make(const RecoverOptions& options,
                                               const statemachine::Machine& state,
+                                              const std::string& old_cluster_id,
                                               statemachine::Revision base,
-                                              std::uint64_t least_map_bytes,
                                               const persistence::Identity& identity) {
-    const auto fresh = statemachine::refound(state, base,
-                                             {.id = identity.member,
-                                              .name = identity.name,
-                                              .peer_address = identity.peer_address,
-                                              .role = statemachine::Role::voter,
-                                              .incarnation = identity.incarnation},
-                                             options.keeps_access.value_or(true)
-                                                 ? statemachine::OldAccess::kept
-                                                 : statemachine::OldAccess::dropped);
-    const persistence::NewMember standard;
-    const std::uint64_t map_bytes = std::max(standard.state_map_bytes, least_map_bytes);
-    return persistence::make_member({*options.make_cluster, identity, map_bytes}, fresh.rows,
-                                    fresh.globals);
+    auto fresh = statemachine::refound(state, base,
+                                       {.id = identity.member,
+                                        .name = identity.name,
+                                        .peer_address = identity.peer_address,
+                                        .role = statemachine::Role::voter,
+                                        .incarnation = identity.incarnation},
+                                       options.access != AccessChoice::reset
+                                           ? statemachine::OldAccess::kept
+                                           : statemachine::OldAccess::dropped);
+    statemachine::succeed(fresh.globals, core::fingerprint_of(old_cluster_id, state.globals()),
+                          lock_pause(options, state));
+    return persistence::make_member({*options.make_cluster, identity}, fresh.rows, fresh.globals);
 }
 
 template <class Told>
@@ -207,10 +206,11 @@ int look_and_make(const RecoverOptions& options) {
     if (witnesses.size() > 1)
         watch_for_damage("one of the directories (inspect each separately to find it)");
     check_consistency(witnesses);
-    const auto recovery =
-        recover_from(witnesses, options.fill_gaps, given_out(options), options.skipped_slots);
+    const auto recovery = recover_from(witnesses, options.fill_gaps, wall_now(), options.above,
+                                       options.skipped_slots);
     watch_no_more();
     Report report{.witnesses = witnesses, .recovery = recovery, .made = {}, .made_in = {}};
+    if (recovery) report.lock_pause = lock_pause(options, recovery->state);
     if (!recovery || !options.make_cluster) {
         const int printed = print(options, report);
         return recovery ? printed : refuse_recovery(recovery.error().what);
@@ -225,13 +225,13 @@ int look_and_make(const RecoverOptions& options) {
     if (!refusal) {
         const auto identity = recovered_identity(options, recovery->next_member, best.identity.name,
                                                  recovery->state.globals());
-        if (const auto error = make(options, recovery->state, recovery->base,
-                                    best.survivor->state_map_bytes(), identity)) {
+        if (const auto error = make(options, recovery->state, best.identity.cluster_id,
+                                    recovery->base, identity)) {
             refusal = error->what;
         } else {
             report.made = identity;
             report.made_in = *options.make_cluster;
-            report.keeps_access = options.keeps_access.value_or(true);
+            report.keeps_access = options.access != AccessChoice::reset;
         }
     }
     const int printed = print(options, report);
@@ -244,13 +244,16 @@ int restore(const RecoverOptions& options) {
     if (!backup) return refuse_recovery(backup.error().what);
     const auto& globals = backup->state.globals();
     const auto base =
-        first_revision_beyond({std::max(backup->state.applied(), given_out(options))});
+        first_revision_beyond({globals.applied, globals.time, options.above}, wall_now());
     if (!base) return refuse_recovery("no revisions are left for a new cluster");
     // The new state names one number beyond.
     if (globals.next_member >= std::numeric_limits<statemachine::MemberNumber>::max()) {
         return refuse_recovery("no member IDs are left for a new cluster");
     }
-    RestoreReport report{.file = *options.backup, .backup = *backup, .base = *base};
+    RestoreReport report{.file = *options.backup,
+                         .backup = *backup,
+                         .base = *base,
+                         .lock_pause = lock_pause(options, backup->state)};
     if (!options.make_cluster) return print(options, report);
 
     auto refusal = unfit_for_making(options, backup->header.cluster_id, backup->state);
@@ -266,12 +269,13 @@ int restore(const RecoverOptions& options) {
         // it is another cluster.
         const auto identity =
             recovered_identity(options, globals.next_member, backup->header.name, globals);
-        if (const auto error = make(options, backup->state, *base, 0, identity)) {
+        if (const auto error =
+                make(options, backup->state, backup->header.cluster_id, *base, identity)) {
             refusal = error->what;
         } else {
             report.made = identity;
             report.made_in = *options.make_cluster;
-            report.keeps_access = options.keeps_access.value_or(true);
+            report.keeps_access = options.access != AccessChoice::reset;
         }
     }
     const int printed = print(options, report);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <span>
@@ -9,10 +10,14 @@
 #include "base/address.h"
 #include "base/result.h"
 #include "daemon/undecodable.h"
+#include "statemachine/types.h"
 
 // `gaveld recover`: shows what surviving data directories know, and makes a new cluster from them
 // when a majority is lost for good (docs/recovery.md).
 namespace gavel::daemon {
+
+// `open` keeps what the state has, like `keep`, and confirms that this admits every client.
+enum class AccessChoice : std::uint8_t { keep, reset, open };
 
 struct RecoverOptions {
     std::vector<std::filesystem::path> data_dirs{};
@@ -24,9 +29,10 @@ struct RecoverOptions {
     std::optional<std::string> accept_loss{};  // Of which cluster.
     std::uint64_t above = 0;                   // Revisions of the new cluster are, too.
     bool fill_gaps = false;
+    std::optional<statemachine::DurationMs> lock_pause{};  // None: as long as is safe.
     Slots skipped_slots{};  // If their commands cannot be decoded.
     bool force = false;
-    std::optional<bool> keeps_access{};  // None: the operator has not chosen.
+    std::optional<AccessChoice> access{};
 
     std::optional<std::string> print{};  // Only that, and end: --help.
 };

@@ -1,6 +1,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "api/durations.h"
 #include "base/command_line.h"
 #include "daemon/config/help_text.h"
 #include "daemon/recover/recover.h"
@@ -21,6 +22,7 @@ struct Texts {
     std::string accept_loss{};
     std::string skip_slots{};
     std::string access{};
+    std::string lock_pause{};
 };
 
 // By the folders themselves, since links and mounts give one folder many names.
@@ -74,7 +76,7 @@ std::optional<ConfigError> check(const RecoverOptions& options) {
         return ConfigError{
             "--peer-address, --name, --accept-loss and --force require --make-cluster"};
     }
-    if (options.keeps_access && !options.make_cluster)
+    if (options.access && !options.make_cluster)
         return ConfigError{"--access requires --make-cluster"};
     return std::nullopt;
 }
@@ -108,7 +110,7 @@ See docs/backup.md and docs/recovery.md for the procedures.
                {help_group(app, "Input", {"--data-dir", "--backup", "--fill-gaps", "--skip-slots"}),
                 help_group(app, "New cluster",
                            {"--make-cluster", "--peer-address", "--accept-loss", "--access",
-                            "--name", "--above", "--force"}),
+                            "--name", "--above", "--lock-pause", "--force"}),
                 help_group(app, "General", {"--output", "--help"})}) +
            R"(
 Examples:
@@ -151,7 +153,7 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
         ->type_name("FORMAT");
     app.add_option("--make-cluster", texts.make_cluster,
                    "Create a new single-member cluster in this directory, which must be empty or "
-                   "not exist. Requires --peer-address and --accept-loss.")
+                   "not exist. Requires --peer-address, --accept-loss and --access.")
         ->type_name("DIR");
     app.add_option("--peer-address", texts.peer_address,
                    "Address at which other members will reach the new member.")
@@ -165,12 +167,15 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
                    "cluster, as shown in the report.")
         ->type_name("CLUSTER");
     app.add_option("--above", options.above,
-                   "Start revisions and fencing tokens above this number. Use it if the old "
-                   "cluster, or another cluster recovered from the same data, issued a higher "
-                   "revision than the report shows.")
+                   "Start revisions and fencing tokens above this number. It is needed only if a "
+                   "wrong clock has led to a higher revision than the report shows.")
         ->type_name("REVISION")
         ->transform(as_decimal)
         ->check(CLI::Range(std::uint64_t{0}, revision_max).description(""));
+    app.add_option("--lock-pause", texts.lock_pause,
+                   "Time for which the new cluster grants no locks, so that old holders can stop. "
+                   "Default: the longest TTL plus lock-delay of the last month, and at least 1m.")
+        ->type_name("DURATION");
     app.add_flag("--fill-gaps", options.fill_gaps,
                  "Also execute accepted commands that follow slots with unknown content. Requires "
                  "--data-dir.");
@@ -180,9 +185,10 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
         ->type_name("N,…");
     app.add_option(
            "--access", texts.access,
-           "Required if access control was enabled. keep restores the identities, access tokens "
-           "and policies; reset removes them, so that only the Unix socket has access.")
-        ->type_name("keep|reset");
+           "Who may use the new cluster. keep restores the identities, access tokens and "
+           "policies; reset admits only the Unix socket; open confirms that a state without "
+           "restrictions admits every client.")
+        ->type_name("keep|reset|open");
     app.add_flag("--force", options.force,
                  "Create the cluster even if a process responds at an old member's address, or the "
                  "address cannot be resolved. If the old cluster is still running, two clusters "
@@ -199,11 +205,21 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
         return ConfigError{"-o: '" + texts.output + "' is invalid: expected text or json"};
     }
     if (app.count("--access") > 0) {
-        if (texts.access != "keep" && texts.access != "reset") {
+        if (texts.access == "keep") options.access = AccessChoice::keep;
+        if (texts.access == "reset") options.access = AccessChoice::reset;
+        if (texts.access == "open") options.access = AccessChoice::open;
+        if (!options.access) {
             return ConfigError{"--access: '" + texts.access +
-                               "' is invalid: expected keep or reset"};
+                               "' is invalid: expected keep, reset or open"};
         }
-        options.keeps_access = texts.access == "keep";
+    }
+    if (app.count("--lock-pause") > 0) {
+        const auto pause = api::parse_duration(texts.lock_pause);
+        if (!pause || *pause > std::chrono::days(7)) {
+            return ConfigError{"--lock-pause: '" + texts.lock_pause +
+                               "' is invalid: expected a duration from 0s to 168h"};
+        }
+        options.lock_pause = pause->count();
     }
     options.json = texts.output == "json";
     options.data_dirs.assign(texts.data_dirs.begin(), texts.data_dirs.end());

@@ -9,7 +9,7 @@
 #include "base/text_format.h"
 #include "daemon/logging/complaint.h"
 #include "daemon/recover/access_report.h"
-#include "daemon/recover/directory_consistency.h"
+#include "daemon/recover/witness.h"
 #include "statemachine/refounding.h"
 
 namespace gavel::daemon {
@@ -28,10 +28,6 @@ std::string slots(Slot first, Slot last) {
 
 std::string time_of(const statemachine::Globals& globals) {
     return globals.time == 0 ? "none" : api::format_time(globals.time);
-}
-
-std::string duration_text(statemachine::DurationMs ms) {
-    return api::format_duration(std::chrono::milliseconds(ms));
 }
 
 const char* role_name(Role role) { return role == Role::voter ? "voter" : "learner"; }
@@ -172,20 +168,7 @@ std::string verdict_text(const Report& report, const Recovery& recovery) {
 
 std::string made_text(const Report& report, const Recovery& recovery) {
     const auto& made = *report.made;
-    std::string text = created_text(report.made_in, made, recovery.base);
-    const auto ttl = longest_ttl(recovery.state);
-    if (ttl > 0) {
-        text +=
-            "    - Wait until " + duration_text(ttl) +
-            " have passed since the old cluster last responded. This is the longest known TTL,\n   "
-            "   and a client may rely for that long on a lock that the lost members granted.\n     "
-            " Locks that are known to have been held are protected automatically.\n";
-    } else {
-        text +=
-            "    - Wait until the longest TTL that any client uses has passed since the old "
-            "cluster last\n      responded. No TTL is known, but the lost members may have granted "
-            "locks.\n";
-    }
+    std::string text = created_text(report.made_in, made, recovery.base, report.lock_pause);
     text += start_instructions(report.made_in, made,
                                recovered_access(*recovery.state.access(), report.keeps_access)) +
             "    - Add the other members with gaveld --join, each with an empty data directory.\n  "
@@ -281,6 +264,7 @@ json part_json(const Recovery& recovery, const Report& report) {
             {"lost_members", lost},
             {"first_revision", recovery.base},
             {"longest_ttl_ms", longest_ttl(recovery.state)},
+            {"lock_pause_ms", report.lock_pause},
             {"kept", balance.kept},
             {"lost", balance.lost}};
 }

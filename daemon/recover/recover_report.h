@@ -36,6 +36,7 @@ struct Report {
     std::optional<persistence::Identity> made{};
     std::filesystem::path made_in{};
     bool keeps_access = true;
+    statemachine::DurationMs lock_pause{};
 };
 std::string text_of(const Report& report);
 std::string json_of(const Report& report);

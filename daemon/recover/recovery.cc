@@ -5,8 +5,9 @@
 #include <map>
 #include <utility>
 
+#include "core/membership/bootstrap.h"
 #include "core/membership/roster.h"
-#include "daemon/recover/directory_consistency.h"
+#include "daemon/recover/witness.h"
 #include "daemon/startup/bootstrap.h"
 #include "paxos/quorum.h"
 #include "proto/codec.h"
@@ -217,9 +218,19 @@ void judge_majorities(std::span<const Witness> witnesses, Recovery& recovery) {
 
 }  // namespace
 
-std::optional<Revision> first_revision_beyond(Slot highest) {
-    if (highest.number > revision_max - 3 * revision_gap) return std::nullopt;
-    return (highest.number / revision_gap + 2) * revision_gap;
+std::optional<Revision> first_revision_beyond(const Issued& issued, statemachine::TimeMs now) {
+    if (std::max(issued.highest, issued.above) > revision_max - 3 * revision_gap)
+        return std::nullopt;
+    // Whole gaps keep the lead the same for all backups of a cluster that is ahead of the clock.
+    const auto lead = [](Revision from, Revision beyond) {
+        return from > beyond ? 0 : ((beyond - from) / revision_gap + 1) * revision_gap;
+    };
+    // A clock that is behind the state says nothing about the time that has passed since.
+    const Revision highest = issued.highest + (now < issued.at ? revision_gap : 0);
+    Revision base =
+        core::base_at(now, 0) + lead(core::base_at(std::min(now, issued.at), 0), highest);
+    if (base <= issued.above) base += lead(base, issued.above + revision_gap);
+    return base <= revision_max - revision_gap ? std::optional(base) : std::nullopt;
 }
 
 std::vector<Member> Recovery::members() const {
@@ -233,7 +244,8 @@ std::vector<Member> Recovery::members() const {
 }
 
 Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, bool fill_gaps,
-                                           Revision above, const Slots& named) {
+                                           statemachine::TimeMs now, Revision above,
+                                           const Slots& named) {
     if (const auto error = misfit(witnesses)) return *error;
     const auto best = best_of(witnesses);
     for (const Witness& witness : witnesses) {
@@ -268,7 +280,8 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
     }
     recovery.newcomers = newcomers_of(witnesses, carried.sure);
 
-    const auto base = first_revision_beyond(std::max(carried.highest, Slot{above}));
+    const auto base =
+        first_revision_beyond({carried.highest.number, recovery.state.globals().time, above}, now);
     const auto number = unused_number(witnesses, recovery.state);
     if (!base) return ConfigError{"no revisions are left for a new cluster"};
     if (!number) return ConfigError{"no member IDs are left for a new cluster"};

@@ -18,14 +18,22 @@
 // (docs/recovery.md). Reads data directories and changes none.
 namespace gavel::daemon {
 
-// How far beyond everything that is known a new cluster begins. Tokens and revisions are slots, and
-// the lost majority may have given out more than is known: with 100,000 commands in each second
-// this many take 115 days. A power of ten, so that people can read what follows it.
+// The clock takes 115 days to advance a new cluster's first revision by this much.
 inline constexpr statemachine::Revision revision_gap = 1'000'000'000'000;
 // Clients read numbers exactly up to here.
 inline constexpr statemachine::Revision revision_max = (1ULL << 53) - 1;
-// A multiple of the gap, at least one gap beyond `highest`. None: no room is left for revisions.
-std::optional<statemachine::Revision> first_revision_beyond(paxos::Slot highest);
+
+// What is known of the revisions and fencing tokens that an old cluster issued.
+struct Issued {
+    statemachine::Revision highest{};
+    statemachine::TimeMs at{};       // The cluster had reached `highest` at this time.
+    statemachine::Revision above{};  // The operator has seen this one, at an unknown time.
+};
+// Returns where a cluster begins that is recovered now; none if no revisions are left. Like that of
+// a bootstrap, the result follows the clock, which is faster than any cluster. It is therefore
+// above all that earlier recoveries and bootstraps have issued, too.
+std::optional<statemachine::Revision> first_revision_beyond(const Issued& issued,
+                                                            statemachine::TimeMs now);
 
 // All that the witnesses know together.
 struct Recovery {
@@ -65,6 +73,7 @@ struct Recovery {
 // Of the slots `named`, those are skipped whose commands cannot be decoded. An error says why
 // nothing can be made of them.
 Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, bool fill_gaps,
+                                           statemachine::TimeMs now,
                                            statemachine::Revision above = 0,
                                            const Slots& named = {});
 

@@ -25,23 +25,13 @@ std::string members_of(const statemachine::Machine& state) {
 
 std::string advice(const RestoreReport& report) {
     return create_instructions(report.backup.header.cluster_id, *report.backup.state.access()) +
-           "\nAlso add --above REVISION if a revision or fencing token above " +
-           std::to_string(report.base) + " was ever issued.\n";
+           "\nIts revisions and fencing tokens will be above " + std::to_string(report.base) +
+           ".\n";
 }
 
 std::string restored_text(const RestoreReport& report) {
     const auto& made = *report.made;
-    std::string text = created_text(report.made_in, made, report.base);
-    // The backup knows nothing of sessions that were made after it.
-    const auto ttl = longest_ttl(report.backup.state);
-    text +=
-        "    - Wait until the longest TTL that any client uses has passed since the old cluster "
-        "last\n      responded. A client may rely for that long on a lock granted after the "
-        "backup.\n      ";
-    text += ttl > 0 ? "The longest TTL in the backup is " +
-                          api::format_duration(std::chrono::milliseconds(ttl)) + ".\n"
-                    : "The backup has no session with a TTL.\n";
-    return text +
+    return created_text(report.made_in, made, report.base, report.lock_pause) +
            start_instructions(
                report.made_in, made,
                recovered_access(*report.backup.state.access(), report.keeps_access)) +
@@ -52,7 +42,7 @@ std::string restored_text(const RestoreReport& report) {
 }  // namespace
 
 std::string text_of(const RestoreReport& report) {
-    const auto& [file, backup, base, made, made_in, keeps_access] = report;
+    const auto& [file, backup, base, lock_pause, made, made_in, keeps_access] = report;
     const auto& state = backup.state;
     std::string text = one_line(file.string()) + "\n    taken by   member " +
                        std::to_string(backup.header.member) + " (" + backup.header.name +
@@ -89,6 +79,7 @@ std::string json_of(const RestoreReport& report) {
                  {"keys", backup.state.key_count()},
                  {"without_rules", backup.without_rules}}},
                {"first_revision", report.base},
+               {"lock_pause_ms", report.lock_pause},
                {"longest_ttl_ms", nullptr}};
     add_access_report(*backup.state.access(), whole);
     // Of no session nothing is known, and not that there was none.

@@ -16,6 +16,7 @@ struct RestoreReport {
     const std::filesystem::path& file;
     const Backup& backup;
     statemachine::Revision base{};                // Where a new cluster begins.
+    statemachine::DurationMs lock_pause{};
     std::optional<persistence::Identity> made{};  // None: nothing.
     std::filesystem::path made_in{};
     bool keeps_access = true;

@@ -1,5 +1,7 @@
 #include "daemon/startup/bootstrap.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 #include <random>
 #include <set>
@@ -81,7 +83,7 @@ std::vector<InitialMember> in_lower_case(std::vector<InitialMember> members) {
         std::string& host = member.peer_address.host;
         // The name of an interface, behind '%', has case.
         for (char& c : std::span(host).first(std::min(host.size(), host.find('%')))) {
-            if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+            c = absl::ascii_tolower(static_cast<unsigned char>(c));
         }
     }
     return members;
@@ -183,7 +185,7 @@ std::optional<std::string> name_to_join_by(const Options& options) {
     if (options.name || !options.initial_cluster) return options.name;
     if (const auto own = own_entry_in_list(options)) return own->name;
     std::string name(first_label(options.host_name));
-    for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    absl::AsciiStrToLower(&name);
     return is_member_name(name) ? std::optional(name) : std::nullopt;
 }
 

@@ -4,17 +4,21 @@
 #include <chrono>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "daemon/logging/complaint.h"
-#include "daemon/process/stop_signals.h"
+#include "daemon/process/signals.h"
 #include "daemon/startup/bootstrap.h"
 #include "daemon/startup/join.h"
-#include "daemon/startup/unused_directory.h"
-#include "net/listen.h"
-#include "net/resolver.h"
+#include "net/dial.h"
+#include "net/sockets.h"
 #include "persistence/directory_summary.h"
 #include "persistence/folder.h"
+#include "persistence/survivor.h"
+#include "proto/codec.h"
+#include "statemachine/access/registry.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::daemon {
 namespace {
@@ -83,7 +87,7 @@ bool is_first_in_join(const Options& options) {
     const auto targets = numeric_addresses_of(first);
     if (is_wildcard(listen)) return std::ranges::any_of(targets, net::is_local_address);
     return std::ranges::any_of(numeric_addresses_of(listen), [&](const Address& bound) {
-        return std::ranges::find(targets, bound) != targets.end();
+        return std::ranges::contains(targets, bound);
     });
 }
 
@@ -169,6 +173,60 @@ Result<Remedy, StorageError> remedy_for(const Options& options, const DirectoryM
     return Remedy::none;
 }
 
+bool is_internal_command(const paxos::Value& value) {
+    if (value.is_noop()) return true;
+    const auto entry = proto::decode_entry(value.command.view());
+    // --require-access does this in every new cluster.
+    const statemachine::Command closes =
+        statemachine::ChangeAccess{statemachine::EnableAccess{.is_closed = true}};
+    return entry && (entry->command == closes ||
+                     std::holds_alternative<statemachine::LeaderStart>(entry->command) ||
+                     std::holds_alternative<statemachine::PinMembers>(entry->command) ||
+                     std::holds_alternative<statemachine::RaiseLevel>(entry->command));
+}
+
+// Returns whether access control is off, or exactly as --require-access has enabled it.
+bool is_initial_access(const std::vector<statemachine::Row>& rows) {
+    const auto hash_of = [](const statemachine::Row& row) {
+        return statemachine::row_hash(row.key, row.value);
+    };
+    for (const statemachine::Row& row : rows) {
+        using Switch = statemachine::Ptr<statemachine::AccessSwitch>;
+        if (const auto* on = std::get_if<Switch>(&row.value)) {
+            return std::ranges::is_permutation(
+                rows, statemachine::closed_access_rows((*on)->enabled), {}, hash_of, hash_of);
+        }
+    }
+    return rows.empty();
+}
+
+bool is_unused(const persistence::Survivor& survivor) {
+    if (!survivor.identity().contacts.empty()) return false;
+    bool has_rows = false;
+    std::vector<statemachine::Row> access_rows;
+    const auto state = survivor.load_state([&](const statemachine::Row& row) {
+        if (row.key.table == statemachine::Table::access) {
+            access_rows.push_back(row);
+        } else if (row.key.table != statemachine::Table::requests) {
+            has_rows = true;
+        }
+    });
+    if (!state || has_rows || !is_initial_access(access_rows)) return false;
+    const auto log = survivor.read_log(*state);
+    if (!log || log->ends_before_state || !log->durable.faulty.empty()) return false;
+    if (log->marks.retired || log->marks.diverged || log->marks.set_back) return false;
+    const paxos::Durable& durable = log->durable;
+    if (!is_lone_founder(survivor.identity())) {
+        return !state->globals && !durable.promised && !durable.attempted && durable.log.empty();
+    }
+    // A single member has voted, but only by itself.
+    const bool has_added_members = state->globals && state->globals->next_member > 2;
+    return log->others.empty() && !has_added_members &&
+           std::ranges::all_of(durable.log, [](const auto& slot) {
+               return is_internal_command(slot.second.proposal.value);
+           });
+}
+
 }  // namespace
 
 Result<OpenedLog, StorageError> open_member_log(const Options& options,
@@ -245,6 +303,36 @@ std::optional<StorageError> check_directory(const Options& options) {
     if (may_reinitialise(options, seen->identity))
         refusal.what += ". A start reinitialises the directory only if it has never been used";
     return refusal;
+}
+
+bool has_met_all_initial_members(const std::filesystem::path& folder) {
+    const auto survivor = persistence::Survivor::open(folder);
+    if (!survivor) return true;
+    const auto log = survivor->read_log(std::nullopt);
+    const auto is_mutual = [](const auto& other) { return other.second.mutual; };
+    return !log || std::ranges::count_if(log->others, is_mutual) + 1 >=
+                       std::ssize(founders_of(survivor->identity()));
+}
+
+Result<bool, persistence::StorageError> discard_if_unused(const std::filesystem::path& folder) {
+    // The open directory is locked, so no member can start until the files are deleted.
+    const auto survivor = persistence::Survivor::open(folder);
+    if (!survivor) return survivor.error();
+    // New files would not be on the disk that a link points to.
+    std::error_code ignored;
+    const bool has_links =
+        is_symlink(folder / "log", ignored) || is_symlink(folder / "state", ignored);
+    if (has_links || !is_unused(*survivor)) return false;
+    if (const auto error = persistence::discard_member(folder)) return *error;
+    return true;
+}
+
+bool is_dispensable(const std::filesystem::path& folder) {
+    const auto survivor = persistence::Survivor::open(folder);
+    if (!survivor) return false;
+    const auto log = survivor->read_log(std::nullopt);
+    // Initial members that have met it would accept no other directory in its place.
+    return log && (log->marks.retired || (log->others.empty() && is_unused(*survivor)));
 }
 
 }  // namespace gavel::daemon

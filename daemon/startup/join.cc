@@ -20,10 +20,10 @@
 #include "base/hex.h"
 #include "core/membership/roster.h"
 #include "daemon/logging/complaint.h"
-#include "daemon/process/stop_signals.h"
+#include "daemon/process/signals.h"
 #include "daemon/startup/bootstrap.h"
 #include "daemon/tls/tls_manager.h"
-#include "net/address_rotation.h"
+#include "net/dial.h"
 #include "net/http_client.h"
 #include "persistence/folder.h"
 #include "statemachine/levels.h"
@@ -124,7 +124,6 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
             const auto address = parse_address(member.at("peer_address").get<std::string>());
             if (address && id.number != identity.member) contacts[id] = *address;
         }
-        // Older members tell none.
         for (const auto& pin : told.value("directories", json::array())) {
             const auto incarnation = parse_hex(pin.at("incarnation").get<std::string>());
             if (incarnation) incarnations[member_in(pin).number] = *incarnation;
@@ -146,9 +145,7 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
 Result<net::HttpResponse, net::HttpFailure> call_member(
     const Address& member, net::HttpRequest request, net::AddressRotation& rotation,
     const std::shared_ptr<const tls::Keyring>& keyring) {
-    sigset_t stops;
-    sigemptyset(&stops);
-    for (const int signal : {SIGTERM, SIGINT}) sigaddset(&stops, signal);
+    const sigset_t stops = stop_signals();
     const int stop_fd = ::signalfd(-1, &stops, SFD_CLOEXEC);
     net::HttpClient client(net::HttpOptions{.interrupt_fd = stop_fd,
                                             .body_bytes_max = 1 << 20,
@@ -237,7 +234,6 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
                     {"peer_address", identity.peer_address},
                     {"role", options.join_as.value_or("voter")},
                     {"incarnation", hex(*incarnation)}};
-    // The release at 705a2b5 would refuse another field of the body.
     fields.emplace_back("Gavel-Levels", "1-" + std::to_string(statemachine::newest_level));
     if (!options.join_as) fields.emplace_back("Prefer", "registered-role");
     const net::HttpRequest request{.method = "POST",

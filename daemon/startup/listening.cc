@@ -7,10 +7,9 @@
 #include "daemon/logging/complaint.h"
 #include "daemon/logging/log.h"
 #include "daemon/process/manager_patience.h"
-#include "daemon/process/stop_signals.h"
-#include "net/listen.h"
-#include "net/local_socket.h"
-#include "net/resolver.h"
+#include "daemon/process/signals.h"
+#include "net/dial.h"
+#include "net/sockets.h"
 
 namespace gavel::daemon {
 namespace {
@@ -42,7 +41,8 @@ std::vector<Address> addresses_to_bind(const Address& given) {
     }
 }
 
-Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& listeners) {
+Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& listeners,
+                                     const std::vector<std::string>& sockets) {
     boost::asio::io_context io(1);
     std::vector<net::Listeners> held;
     for (const auto& addresses : listeners) {
@@ -50,18 +50,16 @@ Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& li
         if (!one) return one.error();
         held.push_back(std::move(*one));
     }
-    return {};
-}
-
-Result<void, ConfigError> can_listen_at(const std::string& socket) {
-    boost::asio::io_context io(1);
-    const auto opened = net::LocalListener::open(io, socket);
-    if (!opened) return opened.error();
+    for (const std::string& path : sockets) {
+        if (path.empty()) continue;
+        if (const auto opened = net::LocalListener::open(io, path); !opened) return opened.error();
+    }
     return {};
 }
 
 void warn_if_unreachable(std::string_view option, const Address& given,
                          const std::vector<Address>& bound) {
+    if (is_wildcard(given)) return;
     const auto warn = [&](const log::Event& event) {
         log::write(event, {{"option", option}, {"address", to_string(bound.front())}});
     };

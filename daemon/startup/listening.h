@@ -14,10 +14,10 @@ namespace gavel::daemon {
 // requested meanwhile.
 std::vector<Address> addresses_to_bind(const Address& given);
 
-// Checks that all listeners can bind their addresses at the same time. Call it before anything is
-// created on disk.
-Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& listeners);
-Result<void, ConfigError> can_listen_at(const std::string& socket);
+// Checks that all listeners can bind their addresses at the same time, and that each Unix socket
+// with a path can be opened. Call it before anything is created on disk.
+Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& listeners,
+                                     const std::vector<std::string>& sockets = {});
 
 // Logs a warning if other hosts may be unable to reach the listener.
 void warn_if_unreachable(std::string_view option, const Address& given,

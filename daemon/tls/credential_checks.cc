@@ -1,10 +1,19 @@
 #include "daemon/tls/credential_checks.h"
 
 #include <openssl/x509_vfy.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
 
-#include "tls/port_verification.h"
+#include "api/durations.h"
+#include "tls/trust_store.h"
 
 namespace gavel::daemon {
 namespace {
@@ -50,6 +59,47 @@ bool may_revoke_the_member(const PortCredentials& next, const PortCredentials& b
     return !path || std::ranges::any_of(next.trusts(), [&](const tls::TrustStore* each) {
         return each->revokes(*path, known);
     });
+}
+
+constexpr std::chrono::seconds expiry_notice = std::chrono::days(14);
+// A file gets several alarms, so that an unused, expired certificate does not hide the next expiry.
+constexpr int alarms_per_file_max = 4;
+
+std::string format_date(tls::Date date) {
+    return api::format_time(std::chrono::milliseconds(date.time_since_epoch()).count());
+}
+
+std::optional<Alarm> validity_alarm(tls::Validity validity, tls::Date now) {
+    const auto at = [](AlarmCode code, tls::Date date) {
+        return make_alarm(code, {{"time", format_date(date)}});
+    };
+    if (now > validity.ends) return at(AlarmCode::certificate_expired, validity.ends);
+    if (now < validity.begins) return at(AlarmCode::certificate_not_yet_valid, validity.begins);
+    if (is_expiring(validity, now)) return at(AlarmCode::certificate_expiring, validity.ends);
+    return std::nullopt;
+}
+
+void add_file_expiry(const tls::File& file, std::vector<tls::Certificate> certificates,
+                     tls::Date now, api::TlsStatus& status) {
+    std::ranges::stable_sort(certificates, {}, [](const auto& one) { return one.validity().ends; });
+    const tls::Certificate& first = certificates.front();
+    const bool is_due = std::ranges::any_of(
+        certificates, [now](const auto& one) { return is_expiring(one.validity(), now); });
+    status.certificates.push_back(
+        {file.option, file.path, first.subject(), first.validity().ends, is_due});
+    for (int alarms = 0; const tls::Certificate& each : certificates) {
+        auto alarm = validity_alarm(each.validity(), now);
+        if (!alarm) continue;
+        alarm->values.insert({{"subject", each.subject()}, {"file", describe_file(file)}});
+        status.alarms.push_back(*std::move(alarm));
+        if (++alarms == alarms_per_file_max) return;
+    }
+}
+
+bool is_hidden_credential(const std::string& path) {
+    if (!path.starts_with("/run/credentials/")) return false;
+    const auto directory = std::filesystem::path(path).parent_path();
+    return ::access(directory.c_str(), X_OK) != 0 && errno == EACCES;
 }
 
 }  // namespace
@@ -150,6 +200,31 @@ std::set<std::string> files_with_untrusted_lists(const PortCredentials& ports) {
         }
     }
     return files;
+}
+
+bool is_expiring(tls::Validity validity, tls::Date now) {
+    return validity.ends - now <= std::min(expiry_notice, (validity.ends - validity.begins) / 4);
+}
+
+void add_expiry_status(const tls::Credentials& credentials, tls::Date now, api::TlsStatus& status) {
+    const tls::Setup& setup = credentials.setup;
+    add_file_expiry(setup.certificate, credentials.key_pair->chain, now, status);
+    if (!credentials.trust) return;
+    add_file_expiry(setup.authorities, credentials.trust->authorities(), now, status);
+    std::set<std::string> overdue;
+    for (const tls::RevocationList& list : credentials.trust->lists()) {
+        if (list.next_update().value_or(now) < now) overdue.insert(list.origin);
+    }
+    for (const std::string& file : overdue) {
+        status.alarms.push_back(make_alarm(AlarmCode::crl_overdue, {{"file", file}}));
+    }
+}
+
+bool uses_hidden_credentials(const TlsConfig& tls) {
+    const std::array paths{tls.clients.certificate, tls.clients.key,       tls.clients.authorities,
+                           tls.clients.revocations, tls.peers.certificate, tls.peers.key,
+                           tls.peers.authorities,   tls.peers.revocations, tls.join_authorities};
+    return std::ranges::any_of(paths, is_hidden_credential);
 }
 
 }  // namespace gavel::daemon

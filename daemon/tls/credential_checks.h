@@ -6,10 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "api/tls_options.h"
 #include "base/result.h"
+#include "daemon/config/security_options.h"
 #include "tls/keyring.h"
 
-// Checks of TLS credentials whose files are valid individually.
+// Checks of TLS credentials beyond the format of their files.
 namespace gavel::daemon {
 
 // The current or proposed credentials of both ports. They are checked together, because a handshake
@@ -42,5 +44,18 @@ std::optional<ConfigError> check_list_signatures(const PortCredentials& next,
 // Returns the files with a list that none of the CAs has signed. The operator probably believes
 // that such a list applies.
 std::set<std::string> files_with_untrusted_lists(const PortCredentials& ports);
+
+// Returns true from 14 days before the expiry, or in the last quarter of the validity period if
+// that is shorter.
+bool is_expiring(tls::Validity validity, tls::Date now);
+
+// Adds the expiry date of each file to `status`, and an alarm for each date that needs the
+// operator's attention.
+void add_expiry_status(const tls::Credentials& credentials, tls::Date now, api::TlsStatus& status);
+
+// From version 256 on, systemd hides a unit's credentials from its ExecReload= commands. Returns
+// whether a TLS file is such a credential. Checking it would say little anyway, because systemd
+// copies it again at the next start.
+bool uses_hidden_credentials(const TlsConfig& tls);
 
 }  // namespace gavel::daemon

@@ -10,14 +10,12 @@
 #include "base/text_format.h"
 #include "daemon/logging/alarm_log.h"
 #include "daemon/logging/log.h"
-#include "daemon/tls/certificate_expiry.h"
 #include "daemon/tls/credential_checks.h"
 
 namespace gavel::daemon {
 namespace {
 
 constexpr std::size_t authorities_shown_max = 16;
-constexpr std::chrono::seconds refresh_interval{5};  // Expiry dates are checked at this interval.
 // Warnings are limited, because any client can make a handshake fail.
 constexpr std::chrono::seconds warning_interval{10};
 
@@ -218,28 +216,16 @@ void TlsManager::reload(const TlsConfig& config) {
     if (clients_ && has_same_files(config_.clients, config.clients)) {
         clients_->set_setup(setup_for_clients(config));
     }
-    refreshed_at_ = {};
     renew(tls::Keyring::When::at_once);
 }
 
 void TlsManager::renew(tls::Keyring::When when) {
-    bool is_due = std::chrono::steady_clock::now() - refreshed_at_ >= refresh_interval;
-    std::string errors = peers_ ? own_name_mismatch(*peers_->credentials()) : "";
     for (const auto& [port, keyring] : {std::pair("peers", peers_), {"clients", clients_}}) {
-        if (!keyring) continue;
-        if (keyring->renew(when)) {
+        if (keyring && keyring->renew(when))
             log::write(log::certificates_reloaded, {{"port", port}});
-            is_due = true;
-        }
-        errors += keyring->reload_error();
     }
-    if (std::exchange(errors_, errors) != errors || is_due) refresh_status();
 
-    std::vector<Alarm> alarms;
-    {
-        const std::lock_guard lock(mutex_);
-        alarms = file_status_.alarms;
-    }
+    const std::vector<Alarm> alarms = refresh_status();
     std::vector<Alarm> logged = std::exchange(logged_alarms_, alarms);
     for (const Alarm& alarm : logged) {
         if (std::ranges::count(alarms, alarm) == 0) log_alarm_cleared(alarm);
@@ -249,8 +235,7 @@ void TlsManager::renew(tls::Keyring::When when) {
     }
 }
 
-void TlsManager::refresh_status() {
-    refreshed_at_ = std::chrono::steady_clock::now();
+std::vector<Alarm> TlsManager::refresh_status() {
     api::TlsStatus status{.clients = {.mode = config_.clients.mode()},
                           .peers = {.mode = config_.peers.mode()}};
     status.clients.needs_certificate = clients_ && config_.needs_certificate();
@@ -272,6 +257,7 @@ void TlsManager::refresh_status() {
     if (awaits_restart_) status.alarms.push_back(make_alarm(AlarmCode::tls_restart_required));
     const std::lock_guard lock(mutex_);
     file_status_ = std::move(status);
+    return file_status_.alarms;
 }
 
 api::TlsStatus TlsManager::status() {

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -10,13 +12,48 @@
 
 #include "api/tls_options.h"
 #include "base/result.h"
-#include "daemon/peers/peer_tls.h"
+#include "daemon/config/security_options.h"
+#include "daemon/peers/peer_options.h"
 #include "daemon/tls/credential_checks.h"
-#include "daemon/tls/recent_clients.h"
-#include "daemon/tls/tls_config.h"
 #include "tls/keyring.h"
 
 namespace gavel::daemon {
+
+// Remembers which clients have recently used plaintext, and which CA issued the certificates of the
+// others. This shows who would be disconnected by the next step of a migration. It is pure, and
+// owned by TlsManager.
+class RecentClients {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+    static constexpr std::chrono::minutes retention{10};
+    // The limit applies to each CA, and to plaintext clients.
+    static constexpr std::size_t names_max = 16;
+
+    void record(const api::TlsClient& caller, Time now) {
+        auto& names = seen_[caller.authority];
+        names[caller.name] = now;
+        if (names.size() > names_max) {
+            names.erase(std::ranges::min_element(names, {}, &Names::value_type::second));
+        }
+    }
+
+    // `authority` has the meaning of the field that record() receives: it is empty for plaintext.
+    std::vector<std::string> names_of(const std::string& authority, Time now) {
+        for (auto& [each, names] : seen_) {
+            std::erase_if(names, [&](const auto& one) { return now - one.second >= retention; });
+        }
+        std::erase_if(seen_, [](const auto& one) { return one.second.empty(); });
+        std::vector<std::string> found;
+        if (const auto names = seen_.find(authority); names != seen_.end()) {
+            for (const auto& [name, when] : names->second) found.push_back(name);
+        }
+        return found;
+    }
+
+private:
+    using Names = std::map<std::string, Time>;
+    std::map<std::string, Names> seen_{};
+};
 
 // Manages TLS for both ports of a member: it keeps their certificates current, and reports their
 // status and alarms. The main thread owns it and calls poll() and reload(); any thread may call the
@@ -31,6 +68,8 @@ public:
     api::TlsOptions for_clients();
     // Returns null if the members use plaintext.
     std::shared_ptr<const tls::Keyring> for_peers() const { return peers_; }
+    // Returns null if the clients use plaintext.
+    std::shared_ptr<tls::Keyring> client_keyring() const { return clients_; }
     void update_members(std::vector<std::string> plain, MemberNames own);
 
     // Loads files that have changed, and logs new alarms.
@@ -47,7 +86,7 @@ private:
     std::string own_name_mismatch(const tls::Credentials& peers);
     void add_own_certificate_status(api::TlsStatus& status);
     void renew(tls::Keyring::When when);
-    void refresh_status();
+    std::vector<Alarm> refresh_status();  // Returns the alarms about the files.
     api::TlsStatus status();
     void on_failed_handshake(const std::string& address, const std::string& why);
 
@@ -56,9 +95,6 @@ private:
     std::shared_ptr<tls::Keyring> peers_{};
     std::shared_ptr<tls::Keyring> clients_{};
     std::vector<Alarm> logged_alarms_{};
-    std::chrono::steady_clock::time_point refreshed_at_{};
-    // This has the errors of the keyrings and of the member's own names at the last refresh.
-    std::string errors_{};
     bool awaits_restart_{};
 
     std::mutex mutex_;  // This guards the members below.

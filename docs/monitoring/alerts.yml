@@ -45,8 +45,8 @@ groups:
           description: "Look for a slow disk, a busy machine, or a network that loses packets."
       - alert: GavelRequestsFail
         expr: >
-          sum by (job) (rate(gavel_http_requests_total{status=~"5..", route=~"/v1/.*"}[5m]))
-          / sum by (job) (rate(gavel_http_requests_total{route=~"/v1/.*"}[5m])) > 0.05
+          sum by (job) (rate(gavel_http_requests_total{status=~"5..", route=~"(consul:)?/v1/.*"}[5m]))
+          / sum by (job) (rate(gavel_http_requests_total{route=~"(consul:)?/v1/.*"}[5m])) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -55,7 +55,7 @@ groups:
       - alert: GavelIsSlow
         expr: >
           histogram_quantile(0.99, sum by (job, instance, le)
-            (rate(gavel_http_route_seconds_bucket{route=~"/v1/(config|locks|sessions|transactions).*"}[5m]))) > 0.5
+            (rate(gavel_http_route_seconds_bucket{route=~"(/v1/(config|locks|sessions|transactions)|consul:/v1/(kv|session|txn)).*"}[5m]))) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -113,7 +113,7 @@ groups:
           description: "Raise --max-connections, or find the client that opens so many."
       # A member forgets its last backup when it restarts, so Prometheus has to remember it.
       - alert: GavelBackupIsOld
-        expr: time() - max by (job) (max_over_time(gavel_last_backup_timestamp_seconds[7d]) > 0) > 26 * 3600
+        expr: time() - max by (job) (max_over_time(gavel_last_backup_timestamp_seconds[26h])) > 26 * 3600
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has had no backup for 26 hours."

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <lmdb.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -27,15 +26,6 @@ inline void check(int code, const char* operation) {
     // thing.
     if (code == EIO && errno != EIO) code = ENOSPC;
     if (code != MDB_SUCCESS) throw DiskError{operation, code};
-}
-
-// Bytes of the file that pages may stand in, whether they are in use or free again.
-inline std::uint64_t bytes_reached_by(MDB_env* env) {
-    MDB_envinfo info{};
-    MDB_stat stat{};
-    check(mdb_env_info(env, &info), "read the database size");
-    check(mdb_env_stat(env, &stat), "read the database size");
-    return (static_cast<std::uint64_t>(info.me_last_pgno) + 1) * stat.ms_psize;
 }
 
 // One map on the disk. Default flags: a commit that returns is on the disk. MDB_NOTLS lets a read
@@ -82,39 +72,6 @@ public:
     }
 
     MDB_env* get() const { return env_.get(); }
-
-    // LMDB keeps the memory of its largest transaction until it is closed. No transaction may be
-    // open, and tables have to be opened anew. False: it stays as it is, for its files are no
-    // longer there.
-    bool reopen(MDB_dbi tables_max) {
-        const char* path = nullptr;
-        int file = -1;
-        check(mdb_env_get_path(get(), &path), "get the database path");
-        check(mdb_env_get_fd(get(), &file), "get the file descriptor");
-        const std::string folder = path;
-        const std::string data = folder + "/data.mdb";
-        struct stat held {};
-        struct stat named {};
-        const bool is_there = ::fstat(file, &held) == 0 && ::stat(data.c_str(), &named) == 0 &&
-                              held.st_dev == named.st_dev && held.st_ino == named.st_ino;
-        if (!is_there || ::access(data.c_str(), R_OK | W_OK) != 0 ||
-            ::access((folder + "/lock.mdb").c_str(), R_OK | W_OK) != 0)
-            return false;
-        const std::uint64_t bytes = map_bytes();
-        env_.reset();
-        while (env_ == nullptr) {
-            try {
-                *this = Environment(folder, bytes, tables_max);
-            } catch (const DiskError& error) {
-                // Connections may have taken the descriptors. Those that are too many end soon.
-                if (error.code != EMFILE && error.code != ENFILE) throw;
-                ::usleep(1'000);
-            }
-        }
-        return true;
-    }
-
-    std::uint64_t bytes_reached() const { return bytes_reached_by(get()); }
 
     std::size_t page_bytes() const {
         MDB_stat stat{};
@@ -203,7 +160,7 @@ class Transaction {
 public:
     enum class Kind : unsigned { write = 0, read = MDB_RDONLY };
 
-    Transaction(const Environment& environment, Kind kind) : kind_(kind) {
+    Transaction(const Environment& environment, Kind kind) {
         MDB_txn* transaction = nullptr;
         check(mdb_txn_begin(environment.get(), nullptr, static_cast<unsigned>(kind), &transaction),
               "begin");
@@ -253,12 +210,6 @@ public:
         if (code != MDB_NOTFOUND) check(code, "delete");
     }
 
-    // Every key of the table is gone.
-    void clear(MDB_dbi table) { check(mdb_drop(get(), table, 0), "clear a table"); }
-
-    // The number of the commit that it sees; of one that writes, its own.
-    std::uint64_t commit_number() const { return mdb_txn_id(get()); }
-
     // Bytes of the pages that a table fills.
     std::uint64_t bytes_of(MDB_dbi table) const {
         MDB_stat stat{};
@@ -281,24 +232,9 @@ public:
         return stat.ms_entries;
     }
 
-    void commit() {
-        MDB_env* env = mdb_txn_env(get());
-        check(mdb_txn_commit(transaction_.release()), "commit");
-        if (kind_ == Kind::write) lengthen_file(env);
-    }
+    void commit() { check(mdb_txn_commit(transaction_.release()), "commit"); }
 
 private:
-    // LMDB leaves free pages at the end unwritten, and the program of level 1 refuses such a file.
-    // ftruncate() could cut off the next commit. This program needs no success here.
-    static void lengthen_file(MDB_env* env) {
-        int file = -1;
-        struct stat status {};
-        if (mdb_env_get_fd(env, &file) != MDB_SUCCESS || ::fstat(file, &status) != 0) return;
-        const auto end = static_cast<off_t>(bytes_reached_by(env));
-        if (status.st_size < end) static_cast<void>(::fallocate(file, 0, end - 1, 1));
-    }
-
-    Kind kind_;
     struct Abort {
         void operator()(MDB_txn* transaction) const { mdb_txn_abort(transaction); }
     };
@@ -325,15 +261,6 @@ public:
     std::optional<Item> previous() { return move({}, MDB_PREV); }
     // The first item at or after `key`.
     std::optional<Item> seek(std::string_view key) { return move(key, MDB_SET_RANGE); }
-    // The next two search only the cursor's page if the key belongs there.
-    std::optional<Item> find(std::string_view key) { return move(key, MDB_SET_KEY); }
-    // As Transaction::put().
-    char* put(std::string_view key, std::size_t bytes) {
-        MDB_val at = value_of(key);
-        MDB_val room{bytes, nullptr};
-        check(mdb_cursor_put(cursor_.get(), &at, &room, MDB_RESERVE), "write");
-        return static_cast<char*>(room.mv_data);
-    }
     void erase() { check(mdb_cursor_del(cursor_.get(), 0), "delete"); }
 
 private:
@@ -351,18 +278,5 @@ private:
     };
     std::unique_ptr<MDB_cursor, Close> cursor_;
 };
-
-// The pages that commits from that one on gave free. LMDB uses none of them again while anybody
-// reads what that commit left.
-inline std::uint64_t pages_freed_since(const Transaction& reading, std::uint64_t commit) {
-    // LMDB's own table: by the number of a commit, how many pages it gave free, then each.
-    constexpr MDB_dbi free_pages = 0;
-    std::uint64_t pages = 0;
-    Cursor cursor(reading, free_pages);
-    for (auto item = cursor.seek(IntegerKey(commit).view()); item; item = cursor.next()) {
-        pages += IntegerKey::number_of(item->value.substr(0, sizeof(std::uint64_t)));
-    }
-    return pages;
-}
 
 }  // namespace gavel::persistence::lmdb

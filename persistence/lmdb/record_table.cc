@@ -56,13 +56,6 @@ void RecordTable::put(Transaction& transaction, std::string_view key, std::strin
     seal_.put(transaction, table_, key, payload, beyond ? MDB_APPEND : 0);
 }
 
-void RecordTable::put(Transaction& transaction, Cursor& cursor, std::string_view key,
-                      std::string_view payload) const {
-    if (Seal::bytes + payload.size() > page_room_) return put(transaction, key, payload);
-    if (const auto before = cursor.find(key)) erase_pieces(transaction, key, before->value);
-    seal_.write(cursor.put(key, Seal::bytes + payload.size()), key, payload);
-}
-
 void RecordTable::put_pieces(Transaction& transaction, std::string_view key,
                              std::string_view payload, bool beyond) const {
     const auto last = Cursor(transaction, pieces_).last();
@@ -112,10 +105,6 @@ void RecordTable::erase(Transaction& transaction, std::string_view key) const {
         erase_pieces(transaction, key, *before);
         transaction.erase(table_, key);
     }
-}
-
-void RecordTable::erase(Transaction& transaction, Cursor& cursor, std::string_view key) const {
-    if (const auto before = cursor.find(key)) erase(transaction, cursor, *before);
 }
 
 void RecordTable::erase(Transaction& transaction, Cursor& cursor, const Cursor::Item& item) const {

@@ -32,10 +32,6 @@ public:
     void put(lmdb::Transaction& transaction, std::string_view key, std::string_view payload,
              bool beyond = false) const;
     void erase(lmdb::Transaction& transaction, std::string_view key) const;
-    // The same two with a cursor of this table, which is quicker for keys that lie close together.
-    void put(lmdb::Transaction& transaction, lmdb::Cursor& cursor, std::string_view key,
-             std::string_view payload) const;
-    void erase(lmdb::Transaction& transaction, lmdb::Cursor& cursor, std::string_view key) const;
     // The cursor's item of this table, with all that belongs to it.
     void erase(lmdb::Transaction& transaction, lmdb::Cursor& cursor,
                const lmdb::Cursor::Item& item) const;

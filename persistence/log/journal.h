@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/descriptor.h"
 #include "base/result.h"
-#include "persistence/descriptor.h"
 #include "persistence/lmdb/record.h"
 #include "persistence/storage_error.h"
 

@@ -8,11 +8,11 @@
 #include "base/invariant.h"
 #include "paxos/recovery.h"
 #include "persistence/failure.h"
-#include "persistence/lmdb/file_pages.h"
 #include "persistence/folder.h"
+#include "persistence/lmdb/integrity.h"
+#include "persistence/lmdb/owner.h"
 #include "persistence/log/journal.h"
 #include "persistence/log/log_tables.h"
-#include "persistence/lmdb/owner.h"
 #include "persistence/log/unsettled.h"
 
 namespace gavel::persistence {
@@ -444,7 +444,7 @@ bool LogStore::try_to_keep_addresses(std::string_view text) {
     return or_end_process([&] { return impl_->try_to_change([&] { impl_->tables.change(put); }); });
 }
 
-statemachine::FormatLevel LogStore::marked() const { return impl_->tables.marks().level; }
+statemachine::FormatLevel LogStore::marked() const { return impl_->level; }
 
 bool LogStore::try_to_mark(statemachine::FormatLevel level) {
     const auto put = [&](Transaction& transaction, const MarkTable& marks) {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "persistence/log/log_keys.h"
+#include "persistence/lmdb/integrity.h"
 #include "persistence/lmdb/owner.h"
-#include "persistence/lmdb/search_check.h"
+#include "persistence/log/log_keys.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {

@@ -4,8 +4,8 @@
 #include <array>
 #include <charconv>
 
+#include "persistence/lmdb/integrity.h"
 #include "persistence/lmdb/owner.h"
-#include "persistence/lmdb/search_check.h"
 
 namespace gavel::persistence {
 namespace {

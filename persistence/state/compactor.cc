@@ -1,18 +1,18 @@
 #include "persistence/state/compactor.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <limits>
-#include <thread>
+#include <numeric>
 #include <utility>
 #include <variant>
 
 #include "persistence/failure.h"
-#include "persistence/state/merge_in_place.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {
 namespace {
+
+constexpr std::uint64_t negligible_bytes = 1U << 20U;
 
 constexpr std::uint64_t unlimited_bytes = std::numeric_limits<std::uint64_t>::max();
 
@@ -26,6 +26,72 @@ std::uint64_t estimate_file_bytes(std::span<const statemachine::Row> rows) {
 }
 
 }  // namespace
+
+// A merge writes a second copy of the state. Half of the remaining space is left for concurrent
+// commits.
+std::uint64_t MergePlan::stale_bytes_max() const {
+    const std::uint64_t spare = limit_bytes - std::min(limit_bytes, 2 * live_bytes);
+    return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes), negligible_bytes);
+}
+
+std::uint64_t MergePlan::stale_bytes() const {
+    const auto all = std::accumulate(file_bytes.begin(), file_bytes.end(), std::uint64_t{0});
+    return file_bytes.size() > 1 ? all - std::min(all, live_bytes) : 0;
+}
+
+bool MergePlan::is_worth_merging() const {
+    return stale_bytes() > std::max(negligible_bytes, live_bytes / 64);
+}
+
+// The commit needs its size twice: for its own file, and in the merge that follows.
+bool MergePlan::must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const {
+    return is_worth_merging() &&
+           free_bytes < bytes_to_merge_all() + live_bytes / 16 + 2 * commit_bytes;
+}
+
+std::uint64_t MergePlan::input_bytes_max() const {
+    const std::uint64_t may_be_held = (limit_bytes - std::min(limit_bytes, live_bytes)) / 2;
+    const bool waits =
+        has_snapshots && stale_bytes() <= may_be_held && live_bytes + stale_bytes() > may_be_held;
+    return waits ? std::max(may_be_held / 2, negligible_bytes)
+                 : std::numeric_limits<std::uint64_t>::max();
+}
+
+std::size_t MergePlan::newest_fitting(std::uint64_t free_bytes) const {
+    std::size_t merged = 0;
+    std::uint64_t newer = 0;
+    for (std::size_t count = 1; count < file_bytes.size(); ++count) {
+        const std::uint64_t bytes = file_bytes[file_bytes.size() - count];
+        if (newer + bytes > free_bytes / 4 * 3) break;
+        if (newer >= std::max(bytes / 4, negligible_bytes)) merged = count;
+        newer += bytes;
+    }
+    return merged;
+}
+
+// A file is rewritten only together with at least as much newer data, so each row is written just a
+// few times.
+std::size_t MergePlan::newest_merged(std::uint64_t free_bytes) const {
+    if (file_bytes.size() <= files_max) return 0;
+    std::size_t merged = 0;
+    std::uint64_t newer = 0;
+    for (std::size_t count = 1; count <= file_bytes.size(); ++count) {
+        const std::uint64_t bytes = file_bytes[file_bytes.size() - count];
+        if (newer + bytes > free_bytes) break;
+        if (count == 2 || (count > 2 && bytes <= newer)) merged = count;
+        newer += bytes;
+    }
+    return merged;
+}
+
+std::uint64_t MergePlan::bytes_due(std::uint64_t merged_bytes, std::uint64_t commits,
+                                   std::uint64_t committed_bytes) const {
+    const double share =
+        std::max(static_cast<double>(commits) / concurrent_commits_max,
+                 2 * static_cast<double>(committed_bytes) / static_cast<double>(stale_bytes_max()));
+    if (share >= 1) return std::numeric_limits<std::uint64_t>::max();
+    return static_cast<std::uint64_t>(share * static_cast<double>(merged_bytes));
+}
 
 Compactor::Merge::Merge(RowFolder& folder, const Seal& seal, const RowFiles& files)
     : rows(files, MergedRows::Deletions::shown),
@@ -58,19 +124,9 @@ bool Compactor::needs_rewrite(std::uint64_t unwritten_bytes) const {
                plan_for({}).bytes_to_merge_all() + unwritten_bytes;
 }
 
-// The new file must fit into the reserve, because another program may fill the volume meanwhile.
-bool Compactor::prefers_rewrite(std::uint64_t rows, std::uint64_t unwritten_bytes) const {
-    if (is_stopped_ || chain_.is_empty() || chain_.files_in_place() != 0) return false;
-    const auto all = sizes();
-    const MergePlan plan = plan_for(all);
-    return plan.prefers_all_rows(rows, unwritten_bytes) &&
-           folder_.reserve().reserved_bytes() >= plan.bytes_to_merge_all() + unwritten_bytes;
-}
-
 bool Compactor::has_work() const {
     if (needs_rewrite()) return false;
     if (merge_ != nullptr || chain_.needs_sweeping()) return true;
-    if (chain_.files_in_place() != 0 && may_step_in_place()) return true;
     const auto all = sizes();
     const MergePlan plan = plan_for(all);
     return Clock::now() >= std::max(no_merge_before_, no_check_before_) &&
@@ -79,7 +135,6 @@ bool Compactor::has_work() const {
 
 void Compactor::step(const YieldHook& yield) {
     merge_unless_corrupt([&] {
-        if (merge_ == nullptr && is_due_in_place() && step_in_place(yield)) return;
         plan_merge();
         if (merge_ != nullptr) merge_up_to(merge_->rows.bytes_passed() + step_bytes, yield);
     });
@@ -98,11 +153,14 @@ void Compactor::after_commit(std::uint64_t file_bytes) {
     merge_->committed_bytes += file_bytes;
 }
 
-void Compactor::before_replace(std::span<const statemachine::Row> rows) {
-    merge_unless_corrupt([&] {
-        const bool may_help = plan_for(sizes()).is_worth_merging();
-        free_space_in_place(may_help ? estimate_file_bytes(rows) : 0, [] {});
-    });
+bool Compactor::would_prevent_merging(std::uint64_t file_bytes, std::uint64_t live_bytes) const {
+    auto all = sizes();
+    all.push_back(file_bytes);
+    const MergePlan after{.file_bytes = all, .live_bytes = live_bytes};
+    if (!after.is_worth_merging() || chain_.unreadable_file() || folder_.is_removed()) return false;
+    const std::uint64_t without_commit = available_bytes() + folder_.reserve().pending_bytes();
+    const std::uint64_t needed = after.bytes_to_merge_all();
+    return needed <= without_commit && needed + file_bytes > without_commit;
 }
 
 // The member's memory may hold the last intact copy, so the process must survive to write it. Until
@@ -118,7 +176,6 @@ void Compactor::merge_unless_corrupt(const std::function<void()>& merge) {
 
 // Commits may leave no time for step(), so each one first does its share of the merge.
 void Compactor::keep_pace(const YieldHook& yield) {
-    if (blocks_snapshots_ && merge_ == nullptr && is_due_in_place()) step_in_place(yield);
     plan_merge();
     if (merge_ == nullptr) return;
     merge_up_to(plan_for({}).bytes_due(total_bytes(merge_->rows.files()), merge_->commits,
@@ -126,7 +183,6 @@ void Compactor::keep_pace(const YieldHook& yield) {
                 yield);
 }
 
-// An ordinary merge comes first, because an in-place merge blocks snapshots and needs holes.
 void Compactor::free_space_for(std::span<const statemachine::Row> rows, const YieldHook& yield) {
     // Commits are far smaller than this, so on most volumes their rows need not be measured.
     constexpr std::uint64_t ample_bytes = 8ULL << 30U;
@@ -134,8 +190,7 @@ void Compactor::free_space_for(std::span<const statemachine::Row> rows, const Yi
         return plan_for(sizes()).must_merge_before(
             bytes, available_bytes() + folder_.reserve().pending_bytes());
     };
-    // With enough space, this call only unblocks snapshots after a finished merge.
-    if (!must_merge(ample_bytes)) return free_space_in_place(0, yield);
+    if (!must_merge(ample_bytes)) return;
     const std::uint64_t commit_bytes = estimate_file_bytes(rows);
     // A running merge may cover only a few files or miss the latest commits, so a second may
     // follow.
@@ -143,7 +198,6 @@ void Compactor::free_space_for(std::span<const statemachine::Row> rows, const Yi
         if (merge_ == nullptr) begin_merge(true, unlimited_bytes);
         if (merge_ != nullptr) merge_up_to(unlimited_bytes, yield);
     }
-    free_space_in_place(commit_bytes, yield);
 }
 
 void Compactor::plan_merge() {
@@ -200,7 +254,6 @@ void Compactor::merge_up_to(std::uint64_t bytes, const YieldHook& yield) {
             postpone_merges(Clock::now() - began);
         } else {
             chain_.add(std::move(file));
-            if (!has_older_files) unblock_snapshots();
         }
         merge_.reset();
     } catch (const DiskError& error) {
@@ -213,81 +266,13 @@ void Compactor::merge_up_to(std::uint64_t bytes, const YieldHook& yield) {
 
 void Compactor::cancel_merge() {
     if (merge_ == nullptr) return;
-    const std::uint64_t bytes = folder_.reserve().pending_bytes();
     merge_.reset();
-    folder_.reserve().refill(bytes);
+    folder_.reserve().refill();
 }
 
 // This limits failing merges to a fifth of the time.
 void Compactor::postpone_merges(Clock::duration spent) {
     no_merge_before_ = Clock::now() + std::chrono::seconds(1) + 4 * spent;
-}
-
-// ---- In-place merges ----------------------------------------------------------------------------
-
-// A snapshot keeps the blocks that a step would free.
-bool Compactor::may_step_in_place() const {
-    return !has_snapshots() && !is_stopped_ && Clock::now() >= no_step_before_;
-}
-
-bool Compactor::is_due_in_place() const {
-    if (!may_step_in_place()) return false;
-    const auto all = sizes();
-    const MergePlan plan = plan_for(all);
-    return chain_.files_in_place() != 0 ||
-           (plan.merges_all() && available_bytes() < plan.bytes_to_merge_all());
-}
-
-// This ignores snapshots, because the caller can have them aborted.
-bool Compactor::can_free_in_place() {
-    return !folder_.is_removed() && folder_.supports_holes() && !chain_.unreadable_file() &&
-           chain_.can_free_merged_blocks();
-}
-
-bool Compactor::step_in_place(const YieldHook& yield) {
-    // Each step writes the index of the whole part file, so a large state takes larger steps.
-    const std::uint64_t usual_bytes = std::max(step_bytes, live_bytes_ / 256);
-    std::uint64_t bytes = 0;
-    bool has_stepped = false;
-    insufficient_bytes_.reset();
-    try {
-        if (can_free_in_place()) {
-            bytes = std::min(usual_bytes, available_bytes() / 2);
-            has_stepped = merge_step_in_place(folder_, seal_, chain_, bytes, yield);
-            chain_.sweep();
-        }
-    } catch (const DiskError& error) {
-        if (!error.is_for_want_of_room()) throw;
-        folder_.reserve().refill(bytes);
-        insufficient_bytes_ = available_bytes();
-        has_stepped = false;
-    }
-    if (!has_stepped) no_step_before_ = Clock::now() + std::chrono::seconds(1);
-    if (!has_stepped || chain_.files_in_place() == 0) unblock_snapshots();
-    return has_stepped;
-}
-
-// The member aborts blocked snapshots in its next turn. After a second, the write fails as if the
-// disk were full, so that the member raises its alarm.
-void Compactor::wait_for_snapshots() const {
-    const auto until = Clock::now() + std::chrono::seconds(1);
-    while (has_snapshots() && !is_stopped_) {
-        if (Clock::now() >= until) throw DiskError{"write a row file", ENOSPC};
-        std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-}
-
-// While obsolete rows can still be freed, the next file must not take the space that steps need.
-void Compactor::free_space_in_place(std::uint64_t file_bytes, const YieldHook& yield) {
-    while (plan_for(sizes()).must_merge_in_place_before(file_bytes, available_bytes())) {
-        cancel_merge();
-        // If steps cannot help, a running backup matters more, because it may be the last copy.
-        blocks_snapshots_ =
-            !is_stopped_ && can_free_in_place() && available_bytes() > insufficient_bytes_;
-        if (blocks_snapshots_) wait_for_snapshots();
-        if (has_snapshots() || !step_in_place(yield)) break;
-    }
-    if (chain_.files_in_place() == 0) unblock_snapshots();
 }
 
 }  // namespace gavel::persistence

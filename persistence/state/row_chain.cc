@@ -1,7 +1,6 @@
 #include "persistence/state/row_chain.h"
 
 #include <algorithm>
-#include <span>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -11,18 +10,9 @@
 namespace gavel::persistence {
 namespace {
 
-bool has_sources(const RowFiles& files, const MergeProgress& progress) {
-    const auto matches = [](const auto& file, const MergeProgress::Source& source) {
-        return file->commits() == source.commits;
-    };
-    return std::ranges::mismatch(files, progress.sources, matches).in2 == progress.sources.end();
-}
+constexpr std::string_view progress_suffix = ".note";
 
-std::uint64_t bytes_outside_views(std::span<const std::shared_ptr<const RowFile>> files) {
-    std::uint64_t bytes = 0;
-    for (const auto& file : files) bytes += file->bytes_outside_view();
-    return bytes;
-}
+std::string progress_name(Commits commits) { return commits.file_name().append(progress_suffix); }
 
 }  // namespace
 
@@ -35,6 +25,7 @@ RowChain::RowChain(const std::filesystem::path& place, RowFolder& folder, const 
          at.increment(error)) {
         const std::string name = at->path().filename();
         if (const auto commits = Commits::in(name)) named.push_back(*commits);
+        if (name == "reserve.new") leftovers_.push_back(name);  // Version 0.3.0 may leave this.
         const auto commits = Commits::in(at->path().stem().native());
         if (!commits) continue;
         if (name.ends_with(progress_suffix)) progress_files.push_back(*commits);
@@ -89,14 +80,13 @@ void RowChain::load_files(std::vector<Commits> named, const Seal& seal) {
 // sources.
 void RowChain::load_progress(Commits commits, const Seal& seal) {
     const std::string part_name = commits.file_name().append(part_suffix);
-    std::erase(leftovers_, MergeProgress::file_name(commits));
+    std::erase(leftovers_, progress_name(commits));
     std::optional<std::string> corruption;
     try {
         if (std::erase(leftovers_, part_name) == 0) {
             corruption = "the state file " + part_name + " is missing";
-        } else if (const auto progress = MergeProgress::read(folder_, seal, commits);
-                   has_sources(files_, progress)) {
-            return apply_progress(progress);
+        } else if (apply_progress(commits, seal)) {
+            return;
         } else {
             corruption =
                 corruption_.value_or("a state file that " + part_name + " needs is missing");
@@ -106,6 +96,32 @@ void RowChain::load_progress(Commits commits, const Seal& seal) {
     }
     corruption_ = std::move(corruption);
     files_.clear();
+}
+
+// Puts the part file before its sources, and hides the rows that it has taken from them
+// (docs/storage.md, "In-place compactions of 0.3.0"). Returns false if a source is missing.
+bool RowChain::apply_progress(Commits commits, const Seal& seal) {
+    const std::string name = progress_name(commits);
+    const Descriptor file = folder_.open(name);
+    const std::string stored = read_exactly(file, name, 0, size_of(file));
+    const auto payload = seal.open(name, stored);
+    if (!payload) throw CorruptFile{name};
+    Unpacker fields(*payload);
+    const std::uint64_t part_bytes = fields.number();
+    auto part = RowFile::open_part(folder_, commits, part_bytes, fields.text());
+    const std::string last_name = fields.text();
+    std::size_t sources = 0;
+    for (; !fields.complete(); ++sources) {
+        const Commits source{.first = fields.number(), .last = fields.number()};
+        const std::uint64_t start_offset = fields.number();
+        if (!fields.ok()) throw CorruptFile{name};
+        if (sources == files_.size() || files_[sources]->commits() != source) return false;
+        files_[sources] = files_[sources]->rest(last_name, start_offset);
+    }
+    files_.insert(files_.begin(), std::move(part));
+    files_in_place_ = 1 + sources;
+    bytes_ = total_bytes(files_);
+    return true;
 }
 
 statemachine::Revision RowChain::applied_beyond_corruption(const Seal& seal) const {
@@ -134,29 +150,6 @@ std::size_t RowChain::files_through_unreadable() const {
     return count;
 }
 
-void RowChain::advance(const MergeProgress& progress) {
-    const std::lock_guard guard(mutex_);
-    apply_progress(progress);
-}
-
-void RowChain::apply_progress(const MergeProgress& progress) {
-    if (files_in_place_ != 0) {
-        bytes_ -= files_.front()->bytes();
-        files_.erase(files_.begin());
-    }
-    for (std::size_t at = 0; at < progress.sources.size(); ++at) {
-        bytes_ -= files_[at]->bytes();
-        files_[at] = files_[at]->rest(progress.last_name, progress.sources[at].start_offset);
-        bytes_ += files_[at]->bytes();
-    }
-    files_.insert(files_.begin(), progress.part);
-    bytes_ += progress.part->bytes();
-    files_in_place_ = 1 + progress.sources.size();
-    has_unsynced_names_ = true;
-    has_holes_to_punch_ = true;
-    bytes_outside_views_ = bytes_outside_views(std::span(files_).first(files_in_place_));
-}
-
 std::size_t RowChain::files_in_place() const {
     const std::lock_guard guard(mutex_);
     return files_in_place_;
@@ -180,19 +173,10 @@ void RowChain::add(std::shared_ptr<const RowFile> file) {
     const auto begin = std::ranges::lower_bound(files_, commits.first, {}, first_of);
     const auto end = std::ranges::upper_bound(files_, commits.last, {}, first_of);
     if (commits.first == 1 && files_in_place_ != 0) {
-        if (is_linked) leftovers_.push_back(MergeProgress::file_name(files_.front()->commits()));
-        has_unsynced_names_ = true;
+        if (is_linked) leftovers_.push_back(progress_name(files_.front()->commits()));
         files_in_place_ = 0;
-        has_holes_to_punch_ = false;
-        has_unfreed_blocks_ = false;
     }
-    for (auto at = begin; at != end; ++at) {
-        if ((*at)->is_view_of(*file)) {
-            bytes_ -= (*at)->bytes();
-        } else {
-            replaced_.push_back({*at, is_linked});
-        }
-    }
+    for (auto at = begin; at != end; ++at) replaced_.push_back({*at, is_linked});
     bytes_ += file->bytes();
     files_.insert(files_.erase(begin, end), std::move(file));
 }
@@ -214,60 +198,17 @@ void RowChain::roll_back(std::size_t count, Rollback mode) {
 
 bool RowChain::needs_sweeping() const {
     const std::lock_guard guard(mutex_);
-    return !leftovers_.empty() || std::ranges::any_of(replaced_, &Replaced::is_unread) ||
-           may_punch_holes();
-}
-
-// A snapshot may still have an older view of the sources.
-bool RowChain::may_punch_holes() const {
-    return has_holes_to_punch_ &&
-           std::ranges::all_of(std::span(files_).first(files_in_place_),
-                               [](const auto& file) { return file->is_only_view(); });
-}
-
-// Returns the number of bytes freed.
-std::uint64_t RowChain::punch_holes() {
-    std::unique_lock lock(mutex_);
-    if (!may_punch_holes()) return 0;
-    has_holes_to_punch_ = false;
-    const auto files = std::span(files_).first(files_in_place_);
-    lock.unlock();
-    std::uint64_t freed_bytes = 0;
-    has_unfreed_blocks_ = false;
-    for (const auto& file : files) {
-        const std::uint64_t before = file->bytes_outside_view();
-        // A file with a hard link must stay intact.
-        if (file->link_count() != 1 ||
-            (file->start_offset() != 0 && !folder_.punch_hole(file->name(), file->start_offset())))
-            has_unfreed_blocks_ = true;
-        freed_bytes += before - std::min(before, file->bytes_outside_view());
-    }
-    return freed_bytes;
-}
-
-bool RowChain::can_free_merged_blocks() {
-    const auto files =
-        std::span(files_).first(files_in_place_ == 0 ? files_.size() : files_in_place_);
-    if (std::ranges::any_of(files, [](const auto& file) { return file->link_count() != 1; }))
-        return false;
-    if (has_unfreed_blocks_) {
-        const std::lock_guard guard(mutex_);
-        has_holes_to_punch_ = true;
-    }
-    sweep();
-    return !has_unfreed_blocks_;
+    return !leftovers_.empty() || std::ranges::any_of(replaced_, &Replaced::is_unread);
 }
 
 void RowChain::sweep() {
     if (!needs_sweeping()) return;
-    if (has_unsynced_names_) folder_.sync();
-    has_unsynced_names_ = false;
     // The reserve is refilled after each file, because any program could take the free space after
     // a crash.
-    const std::uint64_t punched_bytes = punch_holes();
-    std::uint64_t surplus_bytes = punched_bytes == 0 ? 0 : folder_.reserve().refill(punched_bytes);
-    for (const std::string& name : std::exchange(leftovers_, {}))
-        surplus_bytes += folder_.reserve().refill(folder_.remove(name));
+    for (const std::string& name : std::exchange(leftovers_, {})) {
+        folder_.remove(name);
+        folder_.reserve().refill();
+    }
     std::vector<Replaced> unread;
     std::uint64_t bytes = std::exchange(leftover_bytes_, 0);
     std::unique_lock lock(mutex_);
@@ -280,23 +221,19 @@ void RowChain::sweep() {
     lock.unlock();
     for (Replaced& each : unread) {
         if (each.may_delete) folder_.remove(each.file->name());
-        const std::uint64_t freed_bytes = each.file->bytes();
         each.file->free_blocks();
         each.file = nullptr;
-        surplus_bytes += folder_.reserve().refill(freed_bytes);
+        folder_.reserve().refill();
     }
     folder_.sync_free_space();
-    folder_.reserve().refill(surplus_bytes);
-    const std::uint64_t outside_bytes =
-        bytes_outside_views(std::span(files_).first(files_in_place_));
+    folder_.reserve().refill();
     lock.lock();
     bytes_ -= bytes;
-    bytes_outside_views_ = outside_bytes;
 }
 
 std::uint64_t RowChain::bytes() const {
     const std::lock_guard guard(mutex_);
-    return bytes_ + bytes_outside_views_;
+    return bytes_;
 }
 
 std::uint64_t RowChain::bytes_held() const {
@@ -306,12 +243,11 @@ std::uint64_t RowChain::bytes_held() const {
     return bytes;
 }
 
-// A merge takes a file out of the chain before it deletes it, so the chain is checked again. A part
-// file is renamed while it is in the chain, so its name may be missing.
+// A merge takes a file out of the chain before it deletes it, so the chain is checked again.
 bool RowChain::has_lost_file() const {
     return std::ranges::any_of(files(), [this](const auto& file) {
-        const bool is_moved = !file->name().ends_with(part_suffix) && folder_.lacks(file->name());
-        return (file->is_removed() || is_moved) && std::ranges::count(files(), file) != 0;
+        const bool is_lost = file->is_removed() || folder_.lacks(file->name());
+        return is_lost && std::ranges::count(files(), file) != 0;
     });
 }
 

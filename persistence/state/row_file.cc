@@ -13,8 +13,6 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/prefetch.h"
-#include "persistence/descriptor.h"
 #include "persistence/failure.h"
 #include "proto/codec.h"
 
@@ -28,6 +26,22 @@ constexpr std::size_t value_size_bytes = 4;
 constexpr std::size_t row_header_bytes = name_size_bytes + value_size_bytes;
 constexpr std::uint32_t deletion_marker = 0xFFFF'FFFF;
 constexpr std::size_t row_file_footer_bytes = number_bytes + Seal::bytes;
+
+// A sync submits all dirty pages of a file at once, and log syncs queue behind them for 100 to 200
+// ms after a large commit. Large files are therefore written in slices. A log sync then waits for
+// only two of them: one before its write, and one before its flush. Without slices, the p99 latency
+// of puts doubles.
+constexpr std::uint64_t slice_bytes = 256U << 10U;
+
+// Writes that range of the file to disk and waits for it. Returns false and sets errno if a write
+// failed. The kernel reports such a failure only once, so a following sync would succeed.
+bool write_slice(int file, std::uint64_t at, std::uint64_t bytes) {
+    constexpr unsigned and_wait =
+        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    return ::sync_file_range(file, static_cast<off_t>(at), static_cast<off_t>(bytes), and_wait) ==
+               0 ||
+           errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP;
+}
 
 // Returns false if the bytes end inside the row. A start parses millions of rows, so this fills
 // `row` in place.
@@ -82,6 +96,12 @@ std::string StoredRow::name_of(const statemachine::RowKey& key) {
 
 // ---- Reading ------------------------------------------------------------------------------------
 
+std::uint64_t size_of(const Descriptor& file) {
+    struct stat info{};
+    if (::fstat(file.get(), &info) != 0) throw DiskError{"read the size of a row file", errno};
+    return static_cast<std::uint64_t>(info.st_size);
+}
+
 std::string read_exactly(const Descriptor& file, const std::string& name, std::uint64_t at,
                          std::size_t bytes) {
     std::string got(bytes, '\0');
@@ -111,16 +131,6 @@ std::shared_ptr<const RowFile> RowFile::open(const RowFolder& folder, const Seal
     return file;
 }
 
-std::shared_ptr<const RowFile> RowFile::create_part(RowFolder& folder, Commits commits,
-                                                    FileMetadata metadata) {
-    auto part = std::make_shared<RowFile>();
-    part->name_ = commits.file_name().append(part_suffix);
-    part->commits_ = commits;
-    part->metadata_ = std::move(metadata);
-    part->file_ = std::make_shared<Descriptor>(folder.create(part->name_));
-    return part;
-}
-
 std::shared_ptr<const RowFile> RowFile::open_part(const RowFolder& folder, Commits commits,
                                                   std::uint64_t bytes, std::string_view index) {
     auto part = std::make_shared<RowFile>();
@@ -138,15 +148,6 @@ std::shared_ptr<const RowFile> RowFile::rest(std::string above, std::uint64_t at
     rest->above_ = std::move(above);
     rest->start_offset_ = std::min(at, end_);
     return rest;
-}
-
-std::uint64_t RowFile::bytes_outside_view() const {
-    return std::max(allocated_bytes(file_->get()), bytes()) - bytes();
-}
-
-std::uint64_t RowFile::link_count() const {
-    struct stat info {};
-    return ::fstat(file_->get(), &info) == 0 ? info.st_nlink : 0;
 }
 
 std::string RowFile::packed_index() const {
@@ -191,7 +192,22 @@ std::string_view RowFile::read(const Block& block, std::vector<char>& buffer) co
     throw;
 }
 
-void RowFile::free_blocks() const { free_in_steps(*file_); }
+// On a volume that discards blocks, freeing a file at once would delay other syncs by about 0.6 ms
+// per MiB, so it shrinks gradually. After a failure, closing the file frees the rest.
+void RowFile::free_blocks() const {
+    constexpr std::uint64_t step_bytes_min = 2U << 20U;
+    constexpr std::uint64_t steps_max = 512;  // Even a small step may wait for the disk.
+    struct stat info{};
+    if (::fstat(file_->get(), &info) != 0 || info.st_nlink != 0) return;
+    auto left = static_cast<std::uint64_t>(info.st_size);
+    const std::uint64_t step = std::max(step_bytes_min, left / steps_max);
+    if (left <= step) return;
+    // A start opens its files read-only.
+    const std::string path = "/proc/self/fd/" + std::to_string(file_->get());
+    const Descriptor writable(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+    while (left > step && ::ftruncate(writable.get(), static_cast<off_t>(left - step)) == 0)
+        left -= step;
+}
 
 RowCursor::RowCursor(const RowFile& file, std::string_view after) : file_(&file) {
     after = std::max<std::string_view>(after, file.above());
@@ -203,12 +219,6 @@ RowCursor::RowCursor(const RowFile& file, std::string_view after) : file_(&file)
     while (!at_end() && row_.name <= after) next();
 }
 
-std::uint64_t RowCursor::start_offset() const {
-    const auto& blocks = file_->blocks();
-    if (!at_end()) return blocks[next_block_ - 1].at;
-    return blocks.empty() ? file_->start_offset() : blocks.back().at + blocks.back().bytes;
-}
-
 void RowCursor::next() {
     if (rest_.empty()) {
         at_end_ = next_block_ == file_->blocks().size();
@@ -217,7 +227,6 @@ void RowCursor::next() {
     }
     if (!parse_stored_row(rest_, row_)) throw CorruptFile{file_->name()};
     rest_.remove_prefix(row_.record.size());
-    prefetch(rest_.data(), 512);
 }
 
 // ---- Writing ------------------------------------------------------------------------------------
@@ -229,35 +238,15 @@ RowFileWriter::RowFileWriter(RowFolder& folder, const Seal& seal, Commits commit
     output_->file_ = std::make_shared<Descriptor>(folder.create(output_->name_));
 }
 
-RowFileWriter::RowFileWriter(RowFolder& folder, const Seal& seal, const RowFile& part,
-                             Descriptor writable)
-    : folder_(folder),
-      seal_(seal),
-      part_file_(std::move(writable)),
-      output_(std::make_shared<RowFile>(part)),
-      kept_bytes_(part.bytes()),
-      written_bytes_(kept_bytes_) {
-    // A crash during a step may have left extra bytes, and the footer must be at the end of the
-    // file.
-    if (size_of(part_file_) > kept_bytes_ && !truncate_part())
-        throw DiskError{"truncate a row file", errno};
-}
-
 RowFileWriter::~RowFileWriter() {
-    if (output_ != nullptr && is_part()) {
-        truncate_part();
-    } else if (output_ != nullptr) {
+    if (output_ != nullptr) {
         folder_.remove(output_->name_);
         // A power failure can undo the removal. Only a temporary file may then be truncated,
         // because a start reads all others.
         if (output_->name_.ends_with(temporary_suffix)) output_->free_blocks();
     }
     output_.reset();
-    folder_.reserve().subtract_pending(written_bytes_ - kept_bytes_);
-}
-
-bool RowFileWriter::truncate_part() const {
-    return ::ftruncate(part_file_.get(), static_cast<off_t>(kept_bytes_)) == 0;
+    folder_.reserve().subtract_pending(written_bytes_);
 }
 
 StoredRow RowFileWriter::add(const statemachine::RowKey& key,
@@ -307,20 +296,14 @@ void RowFileWriter::write(bool more_follows) {
         const auto slice = rest.size() < 2 * slice_bytes ? rest : rest.substr(0, slice_bytes);
         rest.remove_prefix(slice.size());
         const std::uint64_t at = written_bytes_;
-        folder_.write(writable(), slice, at);
+        folder_.write(*output_->file_, slice, at);
         written_bytes_ += slice.size();
         const bool is_last_slice = rest.empty() && !more_follows;
-        if (!is_last_slice && !write_slice(writable().get(), at, slice.size())) {
+        if (!is_last_slice && !write_slice(output_->file_->get(), at, slice.size())) {
             throw DiskError{"sync a row file", errno};
         }
     }
     unwritten_.clear();
-}
-
-void RowFileWriter::sync() {
-    write(false);
-    output_->end_ = written_bytes_;
-    if (::fdatasync(writable().get()) != 0) throw DiskError{"sync a row file", errno};
 }
 
 std::shared_ptr<const RowFile> RowFileWriter::finish(FileMetadata metadata) {
@@ -331,18 +314,13 @@ std::shared_ptr<const RowFile> RowFileWriter::finish(FileMetadata metadata) {
     unwritten_ += index;
     append_number(unwritten_, index.size());
     append_number(unwritten_, seal_.sum(name, index), Seal::bytes);
-    sync();
+    write(false);
+    output_->end_ = written_bytes_;
+    if (::fdatasync(output_->file_->get()) != 0) throw DiskError{"sync a row file", errno};
     const bool is_named = folder_.rename(output_->name_, name);
     output_->name_ = name;
-    // The rename of a part file cannot be undone, so nothing after it may fail.
-    if (is_named && !is_part()) folder_.sync();
+    if (is_named) folder_.sync();
     return std::move(output_);
-}
-
-std::shared_ptr<const RowFile> RowFileWriter::sync_part() {
-    end_block();
-    sync();
-    return output_;
 }
 
 }  // namespace gavel::persistence

@@ -14,8 +14,7 @@
 #include "statemachine/state.h"
 
 // A row file holds rows in key order (docs/storage.md, "Row files"). It is immutable once others
-// can read it, except during an in-place merge, which appends to its part file and punches holes
-// into its sources.
+// can read it.
 namespace gavel::persistence {
 
 // The range of commits whose rows a file holds. A file that starts at commit 1 holds a whole state.
@@ -37,6 +36,7 @@ struct CorruptFile {
     std::string message() const;
 };
 
+std::uint64_t size_of(const Descriptor& file);
 // Throws CorruptFile if the file is too short.
 std::string read_exactly(const Descriptor& file, const std::string& name, std::uint64_t at,
                          std::size_t bytes);
@@ -73,10 +73,8 @@ public:
     static std::shared_ptr<const RowFile> open(const RowFolder& folder, const Seal& seal,
                                                Commits commits);
 
-    // A part file is the output of an in-place merge. Until the merge ends, its index is stored in
-    // the MergeProgress.
-    static std::shared_ptr<const RowFile> create_part(RowFolder& folder, Commits commits,
-                                                      FileMetadata metadata);
+    // A part file is the output of an in-place merge that version 0.3.0 has left unfinished. Its
+    // index is stored in that merge's progress file.
     static std::shared_ptr<const RowFile> open_part(const RowFolder& folder, Commits commits,
                                                     std::uint64_t bytes, std::string_view index);
     // Returns a view of the rows above that name. They are in the blocks from offset `at` onwards.
@@ -86,16 +84,9 @@ public:
     Commits commits() const { return commits_; }
     const FileMetadata& metadata() const { return metadata_; }
     const std::string& above() const { return above_; }
-    std::uint64_t start_offset() const { return start_offset_; }
     std::uint64_t bytes() const { return end_ - start_offset_; }
-    // Returns the disk space that the file uses in addition to this view.
-    std::uint64_t bytes_outside_view() const;
-    std::string packed_index() const;
 
-    std::uint64_t link_count() const;
     bool is_removed() const { return is_unlinked(file_->get()); }
-    bool is_view_of(const RowFile& other) const { return file_ == other.file_; }
-    bool is_only_view() const { return file_.use_count() == 1; }
     // The last reader calls this just before it closes the file. A file that still has a link stays
     // intact.
     void free_blocks() const;
@@ -103,11 +94,12 @@ public:
     const std::vector<Block>& blocks() const { return blocks_; }
     // Reads and verifies a block. The result points into `buffer`, which never shrinks.
     std::string_view read(const Block& block, std::vector<char>& buffer) const;
-    // Returns whether read() has found corruption through any view of this file.
+    // Returns whether read() has found corruption in this file.
     bool is_corrupt() const { return *is_corrupt_; }
 
 private:
     friend class RowFileWriter;
+    std::string packed_index() const;
     bool parse_index(std::string_view index, std::uint64_t end);
 
     std::shared_ptr<const Descriptor> file_;
@@ -129,8 +121,6 @@ public:
 
     bool at_end() const { return at_end_; }
     const StoredRow& row() const { return row_; }
-    // Returns the offset of the first block that is still needed.
-    std::uint64_t start_offset() const;
     void next();
 
 private:
@@ -147,9 +137,6 @@ private:
 class RowFileWriter {
 public:
     RowFileWriter(RowFolder& folder, const Seal& seal, Commits commits);
-    // Appends to a part file. An unfinished writer truncates that file to its earlier size instead
-    // of removing it.
-    RowFileWriter(RowFolder& folder, const Seal& seal, const RowFile& part, Descriptor writable);
     RowFileWriter(const RowFileWriter&) = delete;
     RowFileWriter& operator=(const RowFileWriter&) = delete;
     ~RowFileWriter();
@@ -159,29 +146,19 @@ public:
     StoredRow add(const statemachine::RowKey& key, std::optional<std::string_view> value);
     void add(const StoredRow& row);
     // The file and its name are durable when this returns, unless the file was deleted externally.
-    // For a part file, the caller must still sync the folder.
     std::shared_ptr<const RowFile> finish(FileMetadata metadata);
-    // Syncs the appended rows without finishing the file, and returns the longer part. The rows are
-    // kept only if keep_part() follows.
-    std::shared_ptr<const RowFile> sync_part();
-    void keep_part() { output_.reset(); }
+    std::uint64_t bytes() const { return written_bytes_ + unwritten_.size(); }
 
 private:
     bool needs_new_block() const;
     void begin_block(std::string first_name);
     void end_block();
     void write(bool more_follows);
-    void sync();
-    bool truncate_part() const;
-    bool is_part() const { return part_file_.get() >= 0; }
-    const Descriptor& writable() const { return is_part() ? part_file_ : *output_->file_; }
 
     RowFolder& folder_;
     const Seal& seal_;
-    Descriptor part_file_;
     std::shared_ptr<RowFile> output_ = std::make_shared<RowFile>();
-    std::uint64_t kept_bytes_ = 0;     // This is the initial size of a part file.
-    std::uint64_t written_bytes_ = 0;  // This includes kept_bytes_.
+    std::uint64_t written_bytes_ = 0;
     bool has_open_block_ = false;
     std::string unwritten_;
     std::size_t block_at_ = 0;  // The open block starts at this offset in unwritten_.

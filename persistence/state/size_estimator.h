@@ -10,7 +10,7 @@
 namespace gavel::persistence {
 
 // Estimates the size of the live rows, which excludes overwritten and deleted ones. Owned by
-// RowFileBackend and used on its writer thread.
+// StateStore and used on its writer thread.
 //
 // A commit does not know the size of the row that it replaces, and storing every size would cost 30
 // MB per million keys. Therefore only large rows are all tracked. A small row is sampled by its
@@ -28,7 +28,6 @@ public:
         const std::uint64_t hash = hash64(row.name, seed_);
         if (const auto old = counted_.find(hash); old != counted_.end()) {
             bytes_ -= bytes_for(old->second);
-            rows_ -= rows_for(old->second);
             counted_.erase(old);
         }
         record_new(row, hash);
@@ -43,29 +42,22 @@ public:
     void clear() { *this = blank(); }
 
     std::uint64_t bytes() const { return bytes_; }
-    std::uint64_t rows() const { return rows_; }
 
 private:
-    // These return how many bytes and rows a sampled row of that size represents.
+    // Returns how many bytes a sampled row of that size represents.
     static std::uint64_t bytes_for(std::uint64_t size) { return std::max(size, unit_bytes); }
-    static std::uint64_t rows_for(std::uint64_t size) {
-        return (bytes_for(size) + size / 2) / size;
-    }
 
     void record_new(const StoredRow& row, std::uint64_t hash) {
         if (row.is_deleted || row.record.size() <= hash % unit_bytes) return;
         count(hash, row.record.size());
     }
     void count(std::uint64_t hash, std::uint64_t bytes) {
-        if (!counted_.emplace(hash, bytes).second) return;
-        bytes_ += bytes_for(bytes);
-        rows_ += rows_for(bytes);
+        if (counted_.emplace(hash, bytes).second) bytes_ += bytes_for(bytes);
     }
 
     std::uint64_t seed_;
     boost::unordered_flat_map<std::uint64_t, std::uint64_t> counted_;
     std::uint64_t bytes_ = 0;
-    std::uint64_t rows_ = 0;
 };
 
 }  // namespace gavel::persistence

@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 #include <span>
-#include <stop_token>
+#include <string>
 
 #include "base/result.h"
 #include "persistence/log/log_store.h"
@@ -18,16 +18,15 @@
 namespace gavel::persistence {
 
 // The state on the disk: rows and the globals they belong to, always exactly the state after some
-// slot. The rows stand in LMDB's tables until the directory is marked with `files_level`, and then
-// move to files. One writer thread. The caller hands rows over only when every log entry up to
-// `globals.applied` is durable.
+// slot. Each commit writes one row file, and a Compactor merges them. One writer thread. The caller
+// hands rows over only when every log entry up to `globals.applied` is durable. A failed write
+// terminates the process.
 class StateStore {
 public:
     struct Options {
         std::filesystem::path folder{};  // The data directory; the state stands in state/ below it.
         Identity owner{};                // As the log says: open that first, it holds the lock.
         std::uint64_t map_bytes = 16ULL << 30;
-        std::uint64_t beyond_bytes = 0;  // For what the caller cannot keep within the map.
     };
 
     ~StateStore();
@@ -42,12 +41,16 @@ public:
     static Result<StateStore, StorageError> open_to_read(const std::filesystem::path& folder,
                                                          const std::optional<Identity>& owner = {});
     const Identity& owner() const;
-    std::uint64_t map_bytes() const;  // Without those beyond.
+    std::uint64_t map_bytes() const;
     DiskFullRetry& room_wait() const;
 
+    // Moves a state that an earlier version kept in LMDB to a row file, and marks the state with
+    // `oldest_served_level`. Until then such a state can only be loaded. Returns whether rows were
+    // moved. Without the disk space for the copy, it changes nothing.
+    Result<bool, StorageError> convert();
+
     // Durable when it returns: every row and the globals (with the applied slot), or nothing.
-    // `rows` hold each key at most once, sorted by key. If one is too long for LMDB, the state
-    // moves to row files first.
+    // `rows` hold each key at most once, sorted by key.
     void commit(
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
         const YieldHook& yield = [] {});
@@ -57,9 +60,6 @@ public:
     // There is such damage, and room to mend it by write_anew(), which also writes the
     // `unwritten_bytes`. From any thread.
     bool wants_all_rows(std::uint64_t unwritten_bytes = 0) const;
-    // write_anew() would be cheaper than such a commit and the merge behind it. Only while the
-    // writer is idle.
-    bool prefers_all_rows(std::uint64_t changed_rows, std::uint64_t unwritten_bytes) const;
     // For one more file of so many rows, whose keys and values have `bytes`. From any thread.
     bool has_room_for(std::uint64_t rows, std::uint64_t bytes) const;
     // A commit of all rows there are, which takes the place of all files.
@@ -67,13 +67,10 @@ public:
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
         const YieldHook& yield = [] {});
 
-    // The writer's work between commits: the move to files, and a step of a merge. Neither call
-    // may run beside another one of the writer, and the first does not touch the disk. What finds
-    // no room is put off. An error, told once: the rows cannot move, and stay where they are.
+    // The writer's work between commits: a step of a merge. Neither call may run beside another one
+    // of the writer, and the first does not touch the disk. What finds no room is put off.
     bool wants_tidying() const;
-    std::optional<StorageError> tidy(
-        const std::stop_token& stop = {}, const YieldHook& yield = [] {});
-    bool is_in_files() const;
+    void tidy(const YieldHook& yield = [] {});
     // From now on commits merge only to keep room. From any thread.
     void stop_merging();
 
@@ -94,39 +91,31 @@ public:
     // read leaves them on the disk.
     bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last);
 
-    // Takes the pages that load() has read of a large state out of this process's memory.
-    void release_pages();
-
     // What is there now. Null for a fresh store.
     Result<std::unique_ptr<StateReader>, StorageError> snapshot() const;
 
     // Everything is replaced, durably and as one, by a state that another member handed on: `rows`
     // are all there are, as for commit(). The log's entries up to its slot are of no use from then
     // on, for nobody compared them with what was chosen: LogStore::recover() is to be told the
-    // slot. An empty store writes a state of `files_level` or later directly to a row file.
+    // slot.
     void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
-    // The same, but a state in files waits for room only so long, unless a file is damaged.
+    // The same, but it waits for room only so long, unless a file is damaged.
     // False: the old state stays.
     bool replace_within(std::chrono::steady_clock::duration timeout,
                         std::span<const statemachine::Row> rows,
                         const statemachine::Globals& globals);
-    // The slot of the last state that came that way; 0: none did.
+    // The slot of the last state that came that way; 0: none did. Only after load().
     statemachine::Revision replaced() const;
 
     std::uint64_t bytes_used() const;
-    // Of pages and files that would be free, but for snapshots that are open.
+    // Of files that would be free, but for snapshots that are open.
     std::uint64_t bytes_held() const;
-    // Writes need room that stale rows can give only without snapshots.
-    bool bars_snapshots() const;
-    // The volume refuses writes, whatever the reserve frees.
-    bool cannot_use_its_reserve() const;
 
     // These two may take as long as the disk does, and belong to one other thread.
     Space::StateUsage look() const;
-    // Takes some blocks, so that the member can delete when another program has filled the volume.
-    // The state gets no more than `bytes_max` by that. `unwritten_bytes`: what the next commit
-    // adds.
-    void reserve(std::uint64_t bytes_max, std::uint64_t unwritten_bytes);
+    // Takes some blocks, so that the member can go on when another program has filled the volume.
+    // The state gets no more than `bytes_max` by that.
+    void reserve(std::uint64_t bytes_max);
 
 private:
     struct Impl;

@@ -1,36 +1,14 @@
 #include "statemachine/access/authoriser.h"
 
 #include <algorithm>
+#include <utility>
 #include <variant>
 
-#include "statemachine/access/required_permissions.h"
 #include "statemachine/access/revocation.h"
+#include "statemachine/rules/rules.h"
 
 namespace gavel::statemachine {
 namespace {
-
-// Tests the sessions for which the command acquires locks or to which it attaches keys. The
-// predicate receives 0 where the command names no session.
-template <class Predicate>
-bool uses_session_matching(const Command& command, Predicate matches) {
-    if (const auto* single = std::get_if<AcquireLock>(&command)) return matches(single->session);
-    if (const auto* several = std::get_if<AcquireLocks>(&command)) return matches(several->session);
-    if (const auto* put = std::get_if<PutKey>(&command)) return matches(put->session);
-    if (const auto* consul = std::get_if<ConsulTransact>(&command)) {
-        return std::ranges::any_of(consul->operations, [&](const ConsulOperation& operation) {
-            using Verb = ConsulOperation::Verb;
-            return (operation.verb == Verb::lock || operation.verb == Verb::unlock) &&
-                   matches(operation.session);
-        });
-    }
-    const auto* transact = std::get_if<Transact>(&command);
-    const auto attaches_key = [&](const Operation& operation) {
-        const auto* put = std::get_if<PutOperation>(&operation);
-        return put != nullptr && matches(put->session);
-    };
-    return transact != nullptr && (std::ranges::any_of(transact->then, attaches_key) ||
-                                   std::ranges::any_of(transact->otherwise, attaches_key));
-}
 
 bool enables_access(const Command& command) {
     const auto* change = std::get_if<ChangeAccess>(&command);
@@ -49,10 +27,9 @@ std::optional<Denied> Authoriser::denial(const Command& command) const {
     if (rights_ == nullptr) return Denied{.why = Why::unproved};
 
     const SessionId releasing = releasing_session(command);
-    auto denied = denial_of(command, *rights_, history_floor_);
     const auto* rollback = std::get_if<RollBack>(&command);
-    if (!denied && rollback != nullptr && level_ >= files_level)
-        denied = rights_->denial(condition_permissions(*rollback), history_floor_);
+    auto denied =
+        rollback != nullptr ? denial_of_rollback(*rollback) : denial_of(command, *rights_);
     if (owner_of(releasing) == rights_->id() &&
         (!denied || holds_or_awaits_lock(releasing, command))) {
         return std::nullopt;
@@ -62,8 +39,8 @@ std::optional<Denied> Authoriser::denial(const Command& command) const {
     const bool may_release = std::holds_alternative<EndSession>(command)
                                  ? rights_->is_operator() || may_end(releasing)
                                  : !is_foreign(releasing);
-    if (!may_release ||
-        uses_session_matching(command, [this](SessionId id) { return is_foreign(id); })) {
+    const auto is_not_own = [this](SessionId id) { return is_foreign(id); };
+    if (!may_release || std::ranges::any_of(sessions_used_by(command), is_not_own)) {
         return Denied{.why = Why::not_owner};
     }
     if (const auto* release = std::get_if<ReleaseLock>(&command);
@@ -83,12 +60,30 @@ std::optional<Denied> Authoriser::denial_of_keep_alive(SessionId session) const 
     using Why = Denied::Why;
     if (!access_.is_on()) return std::nullopt;
     if (rights_ == nullptr) return Denied{.why = Why::unproved};
-    if (owner_of(session) == rights_->id()) return std::nullopt;
+    // Restricting the anonymous identity revokes no session, so its clients are stopped here.
+    if (owner_of(session) == rights_->id() && rights_->id() != anonymous_id) return std::nullopt;
     if (!rights_->allows({.kind = Permission::Kind::sessions}))
         return Denied{.why = Why::no_sessions};
     // This does not use may_end(), because another identity could then attach a key to the session
     // and so lock out the session's own client.
     return is_foreign(session) ? std::optional(Denied{.why = Why::not_owner}) : std::nullopt;
+}
+
+// From level 9 on, a rollback needs `history` for every revision. Earlier levels waive it within
+// the watch history, which depends on the writes of other clients.
+std::optional<Denied> Authoriser::denial_of_rollback(const RollBack& command) const {
+    Permissions needs = required_permissions(command);
+    // If the condition fails, the response names a key of that revision.
+    if (level_ >= files_level && command.if_as_at) {
+        const auto kind = command.is_prefix ? Permission::Kind::prefix : Permission::Kind::name;
+        needs.push_back(history_permission(command.target, kind, *command.if_as_at));
+    }
+    for (Permission& need : needs) {
+        const auto revision = std::exchange(need.history_revision, std::nullopt);
+        if (level_ < one_holder_level && revision >= history_floor_) continue;
+        if (auto denied = rights_->denial({&need, 1})) return denied;
+    }
+    return std::nullopt;
 }
 
 bool Authoriser::holds_or_awaits_lock(SessionId session, const Command& command) const {

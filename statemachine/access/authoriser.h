@@ -37,6 +37,7 @@ public:
     std::optional<Denied> denial_of_keep_alive(SessionId session) const;
 
 private:
+    std::optional<Denied> denial_of_rollback(const RollBack& command) const;
     std::optional<IdentityId> owner_of(SessionId session) const;
     bool is_foreign(SessionId session) const;
     bool holds_or_awaits_lock(SessionId session, const Command& command) const;

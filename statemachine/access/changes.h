@@ -69,6 +69,8 @@ struct SignIn {
     SignInOrigin origin{};
     Revision issuer_revision{};  // The JWT was verified against this version of the issuer.
     bool may_be_operator{};      // This is false if the identity's name was taken from a claim.
+    // From level 9 on: the caller also presented a valid token of this identity and issuer.
+    bool is_renewal{};
     bool operator==(const SignIn&) const = default;
 };
 // Gives the caller a successor of the token that it presented.

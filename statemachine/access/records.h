@@ -43,6 +43,9 @@ struct Rule {
     // If set, each "${identity}" in the name stands for the caller's name. Rules that were stored
     // below level 8 never have this, so they keep their literal meaning.
     bool is_template{};
+    // The policy has allowed reading these keys since this revision. It is 0 if that is the
+    // policy's own revision, and always below level 9.
+    Revision read_granted{};
     bool operator==(const Rule&) const = default;
 };
 
@@ -73,6 +76,10 @@ struct Policy {
     // These are the default limits of the policy's identities, from level 8 on.
     Allowance allowance{};
     bool operator==(const Policy&) const = default;
+
+    Revision granted_at(const Rule& rule) const {
+        return rule.read_granted != 0 ? rule.read_granted : revision;
+    }
 };
 
 struct Identity {
@@ -82,7 +89,14 @@ struct Identity {
     Allowance allowance{};
     IdentityId id{};
     Revision revision{};  // This is the revision of the latest change.
+    // These are the revisions since which it has had each policy. The list is empty if all are
+    // `revision`, and always below level 9.
+    std::vector<Revision> assigned{};
     bool operator==(const Identity&) const = default;
+
+    Revision assigned_at(std::size_t policy) const {
+        return assigned.empty() ? revision : assigned[policy];
+    }
 };
 
 // Requires a claim of a JWT to match a pattern, in which '*' matches any text.
@@ -109,6 +123,10 @@ struct Issuer {
     std::vector<ClaimRule> rules{};  // The first rule that matches decides.
     DurationMs token_ttl{};
     Revision revision{};  // This is the revision of the latest change.
+    // From level 9 on, the members fetch the keys from this URL if it is set. They trust the CAs in
+    // this PEM text, or the system's if it is empty.
+    std::string keys_url{};
+    std::string keys_ca{};
     bool operator==(const Issuer&) const = default;
 };
 

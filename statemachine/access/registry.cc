@@ -7,7 +7,6 @@
 
 #include "base/invariant.h"
 #include "statemachine/access/access_draft.h"
-#include "statemachine/access/token_changes.h"
 #include "statemachine/keys/keys.h"
 
 namespace gavel::statemachine {
@@ -93,6 +92,9 @@ struct AccessChangeVisitor {
         }
         Policy policy = change.policy;
         policy.revision = step.revision;
+        if (step.level >= one_holder_level)
+            keep_grant_revisions(policy,
+                                 current != 0 ? draft->policies.at(policy.name).get() : nullptr);
         draft.put(std::move(policy));
         return AccessChanged{.created = current == 0};
     }
@@ -123,6 +125,9 @@ struct AccessChangeVisitor {
         }
         identity.id = current == 0 ? step.revision : draft->identities.at(identity.name)->id;
         identity.revision = step.revision;
+        if (step.level >= one_holder_level)
+            keep_grant_revisions(
+                identity, current != 0 ? draft->identities.at(identity.name).get() : nullptr);
         for (const auto& policy : identity.policies) {
             if (!draft->policies.contains(policy)) {
                 return AccessRefused{Reason::no_such_policy, policy};
@@ -156,9 +161,7 @@ struct AccessChangeVisitor {
     }
 
     Outcome operator()(const RemoveToken& change) const {
-        if (!draft->tokens.contains(change.id)) return AccessRefused{Reason::no_such_token};
-        draft.erase_token(change.id);
-        return AccessChanged{};
+        return revoke_token(draft, step, change);
     }
 
     Outcome operator()(const SetIssuer& change) const {

@@ -1,8 +1,14 @@
 #include "statemachine/access/revocation.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <set>
+#include <utility>
 #include <variant>
+
+#include "base/invariant.h"
+#include "statemachine/access/access_draft.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -13,7 +19,10 @@ std::set<IdentityId> identities_with_revoked_credential(const AccessState& befor
                                                         const AccessChange& change) {
     std::set<IdentityId> identities;
     if (const auto* removed = std::get_if<RemoveToken>(&change)) {
-        identities.insert(before.index_key_of(*before.token(removed->id)).identity);
+        for (const TokenId id : rotation_chain(before, removed->id)) {
+            if (!after.tokens.contains(id))
+                identities.insert(before.index_key_of(*before.token(id)).identity);
+        }
     } else if (const auto* set = std::get_if<SetIdentity>(&change)) {
         const auto old_rights = before.rights_of_name(set->identity.name);
         const auto is_removed = [&](const auto& name) {
@@ -28,6 +37,45 @@ std::set<IdentityId> identities_with_revoked_credential(const AccessState& befor
         }
     }
     return identities;
+}
+
+// Returns the identities whose rights or certificates have changed, or that have lost a token.
+std::set<IdentityId> identities_that_may_have_lost_access(const AccessState& before,
+                                                          const AccessState& after) {
+    std::set<IdentityId> found;
+    const bool has_same_certificates = before.certificates == after.certificates;
+    for (const auto& [id, rights] : before.rights) {
+        // A certificate that a waiter presented may now authenticate another identity.
+        if (!has_same_certificates || after.rights_of(id) != rights) found.insert(id);
+    }
+    auto kept = after.tokens.begin();
+    for (const auto& [id, token] : before.tokens) {
+        while (kept != after.tokens.end() && kept->first < id) ++kept;
+        if (kept != after.tokens.end() && kept->first == id) continue;
+        if (const auto rights = before.rights_of_name(token->identity)) found.insert(rights->id());
+    }
+    // An identity may have taken over a wait that it began without credentials.
+    if (!found.empty() || !before.is_on()) found.insert(anonymous_id);
+    return found;
+}
+
+// A revocation may need a longer rule, and a rotation another key, so ordinary sizes always fit.
+template <class Record>
+bool outgrows(const Record& record, const AccessState::ByName<Record>& stored) {
+    constexpr std::uint32_t ordinary_bytes = 16U << 10U;
+    const auto bytes_of = [](Ptr<Record> one) {
+        return measure_row({Table::access, {}}, std::move(one)).text_bytes;
+    };
+    const auto before = stored.find(record.name);
+    return bytes_of(std::make_shared<const Record>(record)) >
+           std::max(ordinary_bytes, before != stored.end() ? bytes_of(before->second) : 0);
+}
+
+bool needs_space(const AccessChange& change, const AccessState& state) {
+    if (const auto* set = std::get_if<SetPolicy>(&change))
+        return outgrows(set->policy, state.policies);
+    const auto* set = std::get_if<SetIssuer>(&change);
+    return set != nullptr && outgrows(set->issuer, state.issuers);
 }
 
 }  // namespace
@@ -63,22 +111,100 @@ std::vector<IdentityId> identities_that_lost_credentials(const AccessState& befo
 }
 
 std::vector<SessionId> revoked_sessions(const AccessState& before, const AccessState& after,
-                                        const AccessChange& change, const Sessions& sessions,
+                                        const ChangeAccess& command, const Sessions& sessions,
                                         const Locks& locks, const Keys& keys) {
     // A session does not record which credential opened it, so all sessions of the identity are
     // revoked.
-    const auto lost_credential = identities_with_revoked_credential(before, after, change);
+    std::set<IdentityId> lost_credential;
+    if (command.now)
+        lost_credential = identities_with_revoked_credential(before, after, command.change);
     std::vector<SessionId> revoked;
-    for (const auto& [id, session] : sessions.all()) {
-        const auto old_rights = before.rights_of(session->owner);
-        if (old_rights == nullptr) continue;
-        const auto new_rights = after.rights_of(session->owner);
-        if (new_rights == nullptr || lost_credential.contains(session->owner) ||
-            (new_rights != old_rights && !may_keep_session(*new_rights, id, locks, keys))) {
-            revoked.push_back(id);
+    for (const auto& [owner, old_rights] : before.rights) {
+        const auto new_rights = after.rights_of(owner);
+        const bool loses_all = new_rights == nullptr || lost_credential.contains(owner);
+        if (!loses_all && (new_rights == old_rights || (owner == anonymous_id && !command.now)))
+            continue;
+        for (const SessionId id : sessions.of(owner, 0, SIZE_MAX)) {
+            if (loses_all || !may_keep_session(*new_rights, id, locks, keys)) revoked.push_back(id);
         }
     }
+    std::ranges::sort(revoked);
     return revoked;
+}
+
+Outcome AccessEnforcer::change(Step& step, const ChangeAccess& command) {
+    const Ptr<AccessState> before = registry_.state();
+    if (step.spares_room && step.level >= one_holder_level && needs_space(command.change, *before))
+        return StorageFull{};
+    Outcome outcome = registry_.change(step, command);
+    auto* changed = std::get_if<AccessChanged>(&outcome);
+    // Sign-ins are frequent, and never take anything away.
+    if (changed == nullptr || std::holds_alternative<SignIn>(command.change)) return outcome;
+    std::vector<SessionId> revoked;
+    if (command.now || step.level >= one_holder_level)
+        revoked = revoked_sessions(*before, *registry_.state(), command, sessions_, locks_, keys_);
+    changed->sessions_ended = enforce(step, *before, std::move(revoked), command.intervention);
+    return outcome;
+}
+
+void AccessEnforcer::expire_tokens(Step& step) {
+    const Ptr<AccessState> before = registry_.state();
+    if (registry_.expire(step)) enforce(step, *before, {}, {});
+}
+
+void AccessEnforcer::on_upgrade(Step& step) {
+    cleanup_.revoke(step, orphaned_sessions(sessions_.owners()), {}, {});
+}
+
+// Returns how many sessions it has revoked.
+std::size_t AccessEnforcer::enforce(Step& step, const AccessState& before,
+                                    std::vector<SessionId> revoked,
+                                    const Intervention& intervention) {
+    if (step.level >= tenant_level) {
+        const auto owners = identities_that_lost_credentials(before, *registry_.state());
+        for (const SessionId id : orphaned_sessions(owners)) revoked.push_back(id);
+        std::ranges::sort(revoked);
+        revoked.erase(std::unique(revoked.begin(), revoked.end()), revoked.end());
+    }
+    cleanup_.revoke(step, revoked, intervention, end_forbidden_waits(step, before));
+    return revoked.size();
+}
+
+// Returns the locks whose queues have changed.
+Locks::Names AccessEnforcer::end_forbidden_waits(Step& step, const AccessState& before) {
+    Locks::Names touched;
+    if (!locks_.has_waiters()) return touched;
+    const AccessState& access = *registry_.state();
+    std::set<IdentityId> affected = identities_that_may_have_lost_access(before, access);
+    std::erase_if(affected, [&step](IdentityId id) { return step.usage->of(id).waits == 0; });
+    if (affected.empty()) return touched;
+    const auto stays = [&](const Waiter& waiter) {
+        return !affected.contains(waiter.identity) || may_keep_waiting(access, waiter);
+    };
+    locks_.end_waits(step, stays, touched);
+    return touched;
+}
+
+// No client can end these sessions any more, and they would never expire.
+std::vector<SessionId> AccessEnforcer::orphaned_sessions(std::span<const IdentityId> owners) const {
+    std::vector<SessionId> orphaned;
+    for (const IdentityId owner : owners) {
+        if (registry_.state()->has_credentials(owner)) continue;
+        for (const SessionId id : sessions_.of(owner, 0, SIZE_MAX)) {
+            if (!sessions_.at(id).has_ttl()) orphaned.push_back(id);
+        }
+    }
+    return orphaned;
+}
+
+void AccessEnforcer::check_invariants(FormatLevel level) const {
+    const AccessState& access = *registry_.state();
+    if (!access.is_on()) return;
+    for (const auto& waiter : locks_.waiters()) {
+        invariant(may_keep_waiting(access, *waiter), "no wait outlives its right");
+    }
+    invariant(level < tenant_level || orphaned_sessions(sessions_.owners()).empty(),
+              "no session without a TTL outlives the credentials of its owner");
 }
 
 }  // namespace gavel::statemachine

@@ -4,6 +4,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "statemachine/access/records.h"
@@ -32,11 +33,15 @@ struct Permission {
     Realm realm{};
     Verbs verbs{};  // Any one of these verbs is sufficient.
     std::string name{};
-    // If this is set, the permission is required only when watches can no longer resume from this
-    // revision.
+    // If this is set, the permission is required only for a revision before readable_from().
     std::optional<Revision> history_revision{};
 };
 using Permissions = std::vector<Permission>;
+
+// Returns the permission to read a key, or all keys with a prefix, as they were at a revision.
+inline Permission history_permission(std::string name, Permission::Kind kind, Revision revision) {
+    return {kind, Realm::config, verb::history, std::move(name), revision};
+}
 
 // A PermissionView is a Permission that does not own its name.
 struct PermissionView {
@@ -52,6 +57,11 @@ Verbs verbs_of(Realm realm);
 
 // In the name of a rule with Rule::is_template, this stands for the identity's name.
 inline constexpr std::string_view identity_placeholder = "${identity}";
+
+// These record in a new version which of its grants `before` has already had, so that a change
+// takes no history away from those who could read it. `before` is null for a creation.
+void keep_grant_revisions(Policy& policy, const Policy* before);
+void keep_grant_revisions(Identity& identity, const Identity* before);
 
 // Holds what one identity may do. It is immutable, so any thread may use it. A change of the
 // identity or its policies creates a new object.
@@ -72,29 +82,33 @@ public:
 
     struct Grant {
         const Policy* policy{};
-        const Rule* rule{};  // This is null for an operator's policy.
+        const Rule* rule{};  // This is null for an operator's policy. It may be a template.
     };
     // Returns nothing if no rule grants the permission.
     std::optional<Grant> grant_of(const Permission& permission) const;
     bool allows(const Permission& permission) const;
     bool allows(Realm realm, Verbs verbs, std::string_view name) const;
     bool allows_all(Realm realm, Verbs verbs, std::string_view prefix) const;
-    std::optional<Denied> denial(const PermissionView& permission, Revision history_floor) const;
-    // Reports the first missing permission. Watches can resume from `history_floor`.
-    std::optional<Denied> denial(std::span<const Permission> permissions,
-                                 Revision history_floor) const;
+    std::optional<Denied> denial(const PermissionView& permission) const;
+    // Reports the first missing permission.
+    std::optional<Denied> denial(std::span<const Permission> permissions) const;
+    // Returns the oldest revision at which the identity may see a key, or all keys with a prefix.
+    // That is 0 with the verb `history`, and otherwise the revision that granted `read`.
+    Revision readable_from(std::string_view name, bool is_prefix) const;
 
     // Returns the ranges under `prefix` in which one of the verbs is allowed. They are sorted and
     // do not overlap.
     std::vector<NameRange> scope(Realm realm, Verbs verbs, std::string_view prefix) const;
 
+    // Returns the rule with the identity's name in place of each placeholder.
+    Rule expand(Rule rule) const;
+
 private:
     bool has(const PermissionView& permission) const;
-    template <class Predicate>
-    std::optional<Grant> find(Predicate matches) const;
+    std::optional<Grant> find(const PermissionView& permission) const;
 
     Ptr<Identity> identity_;
-    std::vector<Ptr<Policy>> policies_;  // Their templates are expanded.
+    std::vector<Ptr<Policy>> policies_;  // All identities with a policy share it.
     bool is_operator_;
     Allowance allowance_;
 };

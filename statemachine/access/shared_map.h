@@ -85,6 +85,21 @@ public:
         return found->second;
     }
 
+    // Returns whether this is an unchanged copy of the other map, without reading its entries.
+    bool is_copy_of(const SharedMap& other) const { return chunks_ == other.chunks_; }
+    // Returns the keys that the other map lacks. It skips the chunks that both maps share.
+    std::vector<Key> keys_missing_in(const SharedMap& other) const {
+        std::vector<Key> missing;
+        for (const ChunkPtr& chunk : chunks_) {
+            const Iterator there = other.lower_bound(chunk->front().first);
+            if (there != other.end() && *there.chunk_ == chunk) continue;
+            for (const value_type& entry : *chunk) {
+                if (!other.contains(entry.first)) missing.push_back(entry.first);
+            }
+        }
+        return missing;
+    }
+
     // Adds an entry, or replaces its value.
     void set(Key key, Value value = {}) {
         if (chunks_.empty()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "statemachine/keys/content_types.h"
 #include "statemachine/keys/draft.h"
 
 namespace gavel::statemachine {
@@ -70,8 +71,8 @@ private:
         if (operation.key.empty() && operation.verb != Verb::remove_tree &&
             operation.verb != Verb::prune)
             return Verdict::no_key;
-        const bool is_delayed =
-            operation.verb == Verb::lock && tables_.delays.covers(operation.key);
+        const bool is_delayed = operation.verb == Verb::lock &&
+                                (step_.are_locks_paused || tables_.delays.covers(operation.key));
         return is_delayed ? Verdict::delayed : Verdict::done;
     }
 
@@ -119,8 +120,11 @@ private:
     Judged put(const ConsulOperation& operation, const Ptr<KeyValue>& key, const KeyMarks& marks) {
         if (key && key->marks == marks && key->value == operation.value && key->session == 0)
             return add_result(key);
-        return add_result(draft_.put(
-            {operation.key, operation.value, operation.content_type, 0, operation.schema}, marks));
+        PutOperation write{operation.key,    operation.value, operation.content_type, 0,
+                           operation.schema, operation.form};
+        // Consul's clients cannot state a type, and expect any value to be accepted.
+        if (!stored_type(key.get(), write)) write.form = ValueForm::stated;
+        return add_result(draft_.put(write, marks));
     }
 
     Judged lock(const ConsulOperation& operation, const Ptr<KeyValue>& key) {

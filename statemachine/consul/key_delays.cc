@@ -20,7 +20,7 @@ void KeyDelays::end(Step& step, const EndKeyDelays& command) {
     const auto ended = by_end_.extract(command);
     if (ended.empty()) return;
     for (const Ptr<KeyDelay>& delay : ended.mapped()) {
-        step.rows.erase(delay_row(delay->key), row_hash(delay_row(delay->key), delay));
+        step.rows.erase(delay_row(delay->key), measure_row(delay_row(delay->key), delay));
         step.usage->remove(charge_of(*delay));
         by_key_.erase(delay->key);
     }

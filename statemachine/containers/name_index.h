@@ -4,6 +4,9 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -34,15 +37,6 @@ public:
         return at == shard.end() ? nullptr : &*at;
     }
 
-    // Usually returns the same as find(), but compares no names and so has fewer cache misses. Use
-    // it only for prefetching.
-    const Handle* guess(std::string_view name) const {
-        const Lookup lookup = lookup_for(name);
-        const Shard& shard = shards_[lookup.shard()];
-        const auto at = shard.find(HashOnlyLookup{lookup});
-        return at == shard.end() ? nullptr : &*at;
-    }
-
     // The handle's name must be new, and must not change until it is erased.
     void insert(Handle handle) {
         Shard& shard = shards_[lookup_for(NameOf{}(handle)).shard()];
@@ -69,7 +63,6 @@ private:
         // The shard's own table uses the highest and the lowest bits of the hash.
         std::size_t shard() const { return (hash >> 16U) % shard_count; }
     };
-    struct HashOnlyLookup : Lookup {};
     struct Hash {
         using is_transparent = void;
         using is_avalanching = void;
@@ -81,7 +74,6 @@ private:
         using is_transparent = void;
         static std::string_view name_of(const Lookup& lookup) { return lookup.name; }
         static std::string_view name_of(const Handle& handle) { return NameOf{}(handle); }
-        bool operator()(const HashOnlyLookup&, const Handle&) const { return true; }
         bool operator()(const auto& one, const auto& other) const {
             return name_of(one) == name_of(other);
         }
@@ -93,6 +85,53 @@ private:
     const std::uint64_t seed_ = reinterpret_cast<std::uintptr_t>(this);  // NOLINT
     std::array<Shard, shard_count> shards_{};
     std::size_t size_ = 0;
+};
+
+// An ordered map from names to values, with a hash index for lookups. Names often share long
+// prefixes, which a tree search would compare at each level. An iterator is valid until its entry
+// is erased.
+template <class Value>
+class NamedTable {
+    using Tree = std::map<std::string, Value, std::less<>>;
+
+public:
+    using value_type = Tree::value_type;
+    using iterator = Tree::iterator;
+    using const_iterator = Tree::const_iterator;
+
+    iterator find(std::string_view name) {
+        const iterator* indexed = index_.find(name);
+        return indexed != nullptr ? *indexed : tree_.end();
+    }
+    const_iterator find(std::string_view name) const {
+        const iterator* indexed = index_.find(name);
+        return indexed != nullptr ? const_iterator(*indexed) : tree_.end();
+    }
+    iterator find_or_add(const std::string& name) {
+        if (const iterator* indexed = index_.find(name)) return *indexed;
+        const iterator added = tree_.try_emplace(name).first;
+        index_.insert(added);
+        return added;
+    }
+    void erase(iterator at) {
+        index_.erase(at->first);
+        tree_.erase(at);
+    }
+
+    iterator begin() { return tree_.begin(); }
+    iterator end() { return tree_.end(); }
+    const_iterator begin() const { return tree_.begin(); }
+    const_iterator end() const { return tree_.end(); }
+    const_iterator lower_bound(std::string_view name) const { return tree_.lower_bound(name); }
+    const_iterator upper_bound(std::string_view name) const { return tree_.upper_bound(name); }
+
+private:
+    struct NameOfEntry {
+        std::string_view operator()(const iterator& at) const { return at->first; }
+    };
+
+    Tree tree_;
+    NameIndex<iterator, NameOfEntry> index_;
 };
 
 }  // namespace gavel::statemachine

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <variant>
 
-#include "statemachine/commands.h"
 #include "statemachine/state.h"
 
 // These are the possible decisions about a command that carries an idempotency key.
@@ -31,13 +30,14 @@ struct Refuse {
 
 using Decision = std::variant<Record, SkipRecord, Repeat, Refuse>;
 
-// A second execution of these commands changes nothing more.
-inline bool is_idempotent(const Command& command) {
-    if (const auto* access = std::get_if<ChangeAccess>(&command)) {
-        return !std::holds_alternative<AddToken>(access->change);
-    }
-    const auto* release = std::get_if<ReleaseLock>(&command);
-    return std::holds_alternative<EndSession>(command) || (release != nullptr && !release->force);
-}
+// What the decision needs to know about the command.
+struct Terms {
+    // It may use this reserve when the table of plain keys is full; KeyPool::shared means none.
+    // Tenants must not be able to fill the reserve for administration.
+    KeyPool reserve{};
+    bool is_idempotent{};  // A second execution changes nothing more.
+    // An identity's limit must not keep a client from releasing, nor an operator from raising it.
+    bool doubles_allowance{};
+};
 
 }  // namespace gavel::statemachine::admission

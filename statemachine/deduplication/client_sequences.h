@@ -2,14 +2,32 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "statemachine/deduplication/admission.h"
-#include "statemachine/deduplication/sequenced_key.h"
 #include "statemachine/deduplication/write_records.h"
 #include "statemachine/limits.h"
+#include "statemachine/types.h"
 
 namespace gavel::statemachine {
+
+// Holds an Idempotency-Key of the form gavel-seq.CLIENT.SEQUENCE.REVISION[.NONCE]
+// (docs/http-api.md).
+//
+// It travels as an ordinary key. So proxies pass it on, a cluster below level 8 deduplicates it as
+// a plain key, and every member proposes the same entry for it, whichever level it has reached.
+struct SequencedKey {
+    std::string_view client{};  // This points into the parsed text.
+    std::uint64_t sequence{};   // This starts at 1, and acknowledges all lower numbers.
+    Revision revision{};        // The client had seen this revision before its first attempt.
+    // Distinguishes the writes of clones of a process, which share their client IDs. It may be
+    // empty.
+    std::string_view nonce{};
+};
+
+// Returns nothing for any other key, which is then a plain key.
+std::optional<SequencedKey> parse_sequenced_key(std::string_view key);
 
 // Deduplicates writes with sequenced keys. Deduplication owns it. It keeps one record for each
 // client: that of its latest write. A client has one write open at a time, so a new sequence number
@@ -30,7 +48,7 @@ public:
 
     // An identity at its limit gives up its oldest clients here, if they have been idle for long.
     admission::Decision admit(Step& step, const SequencedKey& key, std::uint64_t fingerprint,
-                              const Command& command);
+                              const admission::Terms& terms);
     void record(Step& step, const SequencedKey& key, std::uint64_t fingerprint,
                 const Outcome& outcome);
     void settle(Step& step, const SettledWait& wait) { records_.settle(step, wait); }

@@ -1,6 +1,7 @@
 #include "statemachine/deduplication/deduplication.h"
 
 #include "statemachine/clocks.h"
+#include "statemachine/rules/rules.h"
 
 namespace gavel::statemachine {
 
@@ -14,11 +15,13 @@ admission::Decision Deduplication::admit(Step& step, const IdempotencyKey& key,
     if (const auto first = legacy_.find(step, key)) {
         return admission::Repeat{first->fingerprint, first->revision, first->outcome};
     }
-    if (step.level < sequence_level) return legacy_.admit(step, key.key, command);
+    const bool is_operator = step.rights == nullptr || step.rights->is_operator();
+    const admission::Terms terms = admission_terms_of(command, is_operator);
+    if (step.level < sequence_level) return legacy_.admit(step, key.key, command, terms);
     if (const auto sequenced = parse_sequenced_key(key.key)) {
-        return clients_.admit(step, *sequenced, key.fingerprint, command);
+        return clients_.admit(step, *sequenced, key.fingerprint, terms);
     }
-    return plain_.admit(step, key, command);
+    return plain_.admit(step, key, terms);
 }
 
 void Deduplication::record(Step& step, const IdempotencyKey& key, KeyPool pool,

@@ -8,8 +8,8 @@
 #include "statemachine/deduplication/admission.h"
 #include "statemachine/deduplication/client_sequences.h"
 #include "statemachine/deduplication/plain_keys.h"
-#include "statemachine/deduplication/usage.h"
 #include "statemachine/legacy/idempotency.h"
+#include "statemachine/views.h"
 
 namespace gavel::statemachine {
 
@@ -42,8 +42,8 @@ public:
     std::uint64_t clients_of(IdentityId owner) const { return clients_.count_of(owner); }
     std::optional<TimeMs> next_early_expiry() const;
 
-    void load(Ptr<IdempotencyRecord> record, std::uint64_t hash) {
-        legacy_.load(std::move(record), hash);
+    void load(Ptr<IdempotencyRecord> record, RowMeasure measure) {
+        legacy_.load(std::move(record), measure);
     }
     void load(const WriteRecord& record);
     void append_rows(std::vector<Row>& rows) const;

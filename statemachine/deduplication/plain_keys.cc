@@ -1,10 +1,5 @@
 #include "statemachine/deduplication/plain_keys.h"
 
-#include <variant>
-
-#include "base/exhaustive.h"
-#include "base/invariant.h"
-
 namespace gavel::statemachine {
 namespace {
 
@@ -15,42 +10,6 @@ constexpr std::size_t keys_expired_by_the_leader = 1'024;
 constexpr std::size_t keys_given_up_max = 64;
 // While storage is low, all reserves together must fit into what is left of the state's share.
 constexpr std::uint64_t low_storage_reserve_divisor = 16;
-
-// Returns the reserve that a command may use, or KeyPool::shared if it has none.
-struct ReserveOf {
-    bool is_operator{};  // Tenants must not be able to fill the reserve for administration.
-
-    template <OneOf<DeleteKey, DeletePrefix, ErasePast> Delete>
-    KeyPool operator()(const Delete& /*command*/) const {
-        return KeyPool::deletes;
-    }
-    KeyPool operator()(const SetQuota& command) const {
-        return command.bounds.any() ? KeyPool::shared : KeyPool::deletes;
-    }
-    KeyPool operator()(const SetSchema& command) const {
-        return command.text.empty() ? KeyPool::deletes : KeyPool::shared;
-    }
-    template <OneOf<OpenSession, EndSession, AcquireLock, AcquireLocks, LeaveQueue> LockCommand>
-    KeyPool operator()(const LockCommand& /*command*/) const {
-        return KeyPool::locks;
-    }
-    KeyPool operator()(const ReleaseLock& command) const {
-        if (!command.force) return KeyPool::locks;
-        return is_operator ? KeyPool::administration : KeyPool::deletes;
-    }
-    KeyPool operator()(const ChangeMembers& /*command*/) const { return KeyPool::administration; }
-    KeyPool operator()(const ChangeAccess& command) const {
-        const bool is_invitation = std::holds_alternative<AddToken>(command.change);
-        return is_operator || is_invitation ? KeyPool::administration : KeyPool::shared;
-    }
-    template <
-        OneOf<PutKey, Transact, RollBack, ConsulTransact, LeaderStart, ExpireSession,
-              ExpireSessions, EndLockDelay, EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses>
-            Other>
-    KeyPool operator()(const Other& /*command*/) const {
-        return KeyPool::shared;
-    }
-};
 
 }  // namespace
 
@@ -73,12 +32,12 @@ std::optional<TimeMs> PlainKeys::next_early_expiry() const {
 }
 
 admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
-                                     const Command& command) {
+                                     const admission::Terms& terms) {
     if (const auto first = find_first_use(step, key)) {
         return admission::Repeat{first->fingerprint, first->revision, first->outcome};
     }
-    if (!fits_allowance(step, command)) {
-        if (admission::is_idempotent(command)) return admission::SkipRecord{};
+    if (!fits_allowance(step, terms)) {
+        if (terms.is_idempotent) return admission::SkipRecord{};
         return admission::Refuse{LimitReached{LimitReached::What::own_idempotency_keys}};
     }
     // The table stops growing before the state has its share of memory or disk space, because
@@ -90,8 +49,7 @@ admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
         return admission::Record{};
     }
 
-    const bool is_operator = step.rights == nullptr || step.rights->is_operator();
-    const KeyPool reserve = std::visit(ReserveOf{is_operator}, command);
+    const KeyPool reserve = terms.reserve;
     const std::uint64_t reserve_bytes =
         limits_.idempotency_reserve_bytes / (lacks_storage ? low_storage_reserve_divisor : 1) +
         extra_bytes;
@@ -99,8 +57,7 @@ admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
         return admission::Record{reserve};
     }
     // At worst a repeat opens a second session. No client keeps that alive, so it expires.
-    if (reserve == KeyPool::locks || admission::is_idempotent(command))
-        return admission::SkipRecord{};
+    if (reserve == KeyPool::locks || terms.is_idempotent) return admission::SkipRecord{};
     return admission::Refuse{LimitReached{LimitReached::What::idempotency_keys}};
 }
 
@@ -120,15 +77,11 @@ std::optional<WriteRecord> PlainKeys::find_first_use(Step& step, const Idempoten
     return std::nullopt;
 }
 
-bool PlainKeys::fits_allowance(Step& step, const Command& command) {
+bool PlainKeys::fits_allowance(Step& step, const admission::Terms& terms) {
     const std::uint64_t allowed = step.allowance().idempotency_keys;
     if (allowed == 0) return true;
-    // The limit must not keep a client from releasing, nor an operator from raising the limit.
-    const bool gets_double = std::holds_alternative<ReleaseLock>(command) ||
-                             std::holds_alternative<EndSession>(command) ||
-                             std::holds_alternative<ChangeAccess>(command);
     for (std::size_t given_up = 0; given_up < keys_given_up_max; ++given_up) {
-        if (keys_of(step.owner()) / (gets_double ? 2 : 1) < allowed) break;
+        if (keys_of(step.owner()) / (terms.doubles_allowance ? 2 : 1) < allowed) break;
         const auto oldest = records_.oldest_of(step.owner());
         if (!oldest || step.age_clock - oldest->at < limits_.idempotency_least_ms) return false;
         records_.erase(step, oldest->revision);

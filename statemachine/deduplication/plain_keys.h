@@ -27,7 +27,7 @@ public:
     std::optional<TimeMs> next_early_expiry() const;
 
     // An identity at its limit gives up its oldest keys here, if they are old enough.
-    admission::Decision admit(Step& step, const IdempotencyKey& key, const Command& command);
+    admission::Decision admit(Step& step, const IdempotencyKey& key, const admission::Terms& terms);
     void record(Step& step, const IdempotencyKey& key, KeyPool pool, const Outcome& outcome);
     void settle(Step& step, const SettledWait& wait) { records_.settle(step, wait); }
 
@@ -42,7 +42,7 @@ public:
 private:
     bool has_many() const { return records_.size() > limits_.idempotency_keys / 2; }
     std::optional<WriteRecord> find_first_use(Step& step, const IdempotencyKey& key);
-    bool fits_allowance(Step& step, const Command& command);
+    bool fits_allowance(Step& step, const admission::Terms& terms);
 
     const Limits& limits_;
     WriteRecords records_;

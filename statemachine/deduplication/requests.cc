@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 
@@ -44,22 +43,21 @@ void Requests::record(Step& step, const RequestId& request, Revision revision, O
     Place& place = window.places[request.number % size_];
     place.record =
         std::make_shared<const RequestRecord>(RequestRecord{request, revision, std::move(outcome)});
-    place.hash = step.rows.put(request_row(request, size_), place.record, place.hash);
-    prefetch_shared(window.places[(request.number + 1) % size_].record);
+    place.measure = step.rows.put(request_row(request, size_), place.record, place.measure);
 }
 
 Requests::Windows::iterator Requests::forget(Step& step, Windows::iterator gone) {
     for (const Place& place : gone->second.places) {
-        if (place.record) step.rows.erase(request_row(place.record->request, size_), place.hash);
+        if (place.record) step.rows.erase(request_row(place.record->request, size_), place.measure);
     }
     return windows_.erase(gone);
 }
 
-void Requests::load(Ptr<RequestRecord> record, std::uint64_t hash) {
+void Requests::load(Ptr<RequestRecord> record, RowMeasure measure) {
     Window& window = window_of(record->request.member);
     note_newest(window, record->request);
     Place& place = window.places[record->request.number % size_];
-    place = {std::move(record), hash};
+    place = {std::move(record), measure};
 }
 
 Requests::Window& Requests::window_of(MemberNumber member) {

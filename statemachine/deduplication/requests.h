@@ -33,14 +33,14 @@ public:
         }
     }
 
-    void load(Ptr<RequestRecord> record, std::uint64_t hash);
+    void load(Ptr<RequestRecord> record, RowMeasure measure);
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
 
 private:
     struct Place {
         Ptr<RequestRecord> record{};
-        std::uint64_t hash{};
+        RowMeasure measure{};
     };
     struct Window {
         std::uint64_t boot{};

@@ -9,12 +9,34 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <variant>
 #include <vector>
 
-#include "statemachine/deduplication/packed_outcome.h"
+#include "statemachine/outcomes.h"
 #include "statemachine/step.h"
 
 namespace gavel::statemachine {
+
+// Stores an Outcome in about half the memory. The frequent outcomes are stored in place, and the
+// others on the heap.
+class PackedOutcome {
+public:
+    explicit PackedOutcome(const Outcome& outcome);
+
+    Outcome unpack() const;
+
+    // Estimates the memory on the heap. Limits count it, so it is the same on every platform, and
+    // a change of the estimate needs a new format level.
+    std::uint64_t heap_bytes() const;
+
+private:
+    using Boxed = std::unique_ptr<const Outcome>;
+    using Packed = std::variant<Done, SessionOpened, SessionEnded, SessionNotFound, LockGranted,
+                                LockQueued, LockReleased, LeftQueue, NotHolder, KeyPut, KeyDeleted,
+                                KeyNotFound, PreconditionFailed, StaleToken, PrefixDeleted, Boxed>;
+
+    Packed packed_;
+};
 
 // Returns the name of the record for a plain key or a client ID.
 WriteName write_name(IdentityId owner, std::string_view key_or_client);

@@ -41,8 +41,8 @@ std::uint64_t Draft::remove(std::string_view key) {
 }
 
 std::uint64_t Draft::remove_prefix(std::string_view key) {
-    const auto below = names_with(std::string(key) + '/', keys_.limits().deleted_at_once + 1);
-    std::uint64_t count = remove(key);
+    const auto below = names_with(tree_of(key), keys_.limits().deleted_at_once + 1);
+    std::uint64_t count = names_a_tree(key) ? 0 : remove(key);
     for (const auto& name : below) count += remove(name);
     return count;
 }

@@ -8,6 +8,7 @@
 
 #include "base/invariant.h"
 #include "statemachine/consul/held_keys.h"
+#include "statemachine/keys/content_types.h"
 #include "statemachine/keys/long_names.h"
 #include "statemachine/rows/row_hash.h"
 
@@ -17,6 +18,25 @@ namespace {
 
 std::int64_t signed_footprint(const Ptr<KeyValue>& value) {
     return value ? static_cast<std::int64_t>(value->key.size() + value->value.size()) : 0;
+}
+
+// Labels of an ordinary size do not count, so that anyone can repair a value while storage is full.
+std::int64_t label_bytes(const Ptr<KeyValue>& value) {
+    constexpr std::size_t ordinary_bytes = 128;
+    if (!value) return 0;
+    const std::size_t bytes = value->content_type.size() + value->author.size() +
+                              value->reason.size() + value->identity.size();
+    return static_cast<std::int64_t>(std::max(bytes, ordinary_bytes) - ordinary_bytes);
+}
+
+std::int64_t label_growth(std::span<const KeyChange> changes) {
+    std::int64_t bytes = 0;
+    for (const auto& [before, after] : changes) {
+        // A Consul session can always release a key, whoever signs that.
+        if (before && after && before->marks.holder != 0 && after->marks.holder == 0) continue;
+        bytes += label_bytes(after) - label_bytes(before);
+    }
+    return bytes;
 }
 
 }  // namespace
@@ -44,10 +64,12 @@ bool holds(const Precondition& precondition, Revision present) {
 
 Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOperation& put,
                         const KeyMarks& marks) {
+    // Without a type, refusal() returns SchemaChanged, and the proposer validates the value again.
+    const auto type = stored_type(old.get(), put);
     return std::make_shared<const KeyValue>(
         KeyValue{.key = put.key,
                  .value = put.value,
-                 .content_type = Bytes::common(put.content_type),
+                 .content_type = Bytes::common(type.value_or(put.content_type)),
                  .author = Bytes::common(step.author),
                  .created = old ? old->created : step.revision,
                  .modified = step.revision,
@@ -56,7 +78,7 @@ Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOpe
                  .session = put.session,
                  .reason = Bytes(step.reason),
                  .deleted_before = old ? old->deleted_before : 0,
-                 .schema = put.schema,
+                 .schema = type ? put.schema : no_schema,
                  .identity = Bytes::common(step.identity_name()),
                  .marks = marks});
 }
@@ -78,10 +100,15 @@ Outcome Keys::put(Step& step, const PutKey& command) {
     if (!holds(command.precondition, present)) return PreconditionFailed{present};
 
     KeyChange change{.before = exists ? at->copy() : nullptr};
-    change.after = successor(
-        step, change.before,
-        {command.key, command.value, command.content_type, command.session, command.schema},
-        marks_after(change.before, command.session));
+    // The end of the session would delete a key that was meant to stay.
+    if (command.session != 0 && exists && change.before->session == 0 &&
+        command.precondition.kind == Precondition::Kind::none && step.level >= one_holder_level) {
+        return PreconditionFailed{present};
+    }
+    change.after = successor(step, change.before,
+                             {command.key, command.value, command.content_type, command.session,
+                              command.schema, command.form},
+                             marks_after(change.before, command.session));
     if (const auto refused = refusal(step, {&change, 1})) return *refused;
     this->change(step, at, change);
     return KeyPut{.version = change.after->version, .created = !exists};
@@ -99,8 +126,9 @@ Outcome Keys::remove(Step& step, const DeleteKey& command) {
 }
 
 Outcome Keys::remove_prefix(Step& step, const DeletePrefix& command) {
-    auto doomed = list(command.key + '/', {}, limits_.deleted_at_once + 1);
-    if (auto itself = find(command.key)) doomed.insert(doomed.begin(), std::move(itself));
+    auto doomed = list(tree_of(command.key), {}, limits_.deleted_at_once + 1);
+    if (auto itself = names_a_tree(command.key) ? nullptr : find(command.key))
+        doomed.insert(doomed.begin(), std::move(itself));
     if (doomed.empty()) return KeyNotFound{};
     std::size_t weight = 0;
     for (const auto& value : doomed) weight += deletion_weight(value->key);
@@ -177,7 +205,10 @@ std::optional<Outcome> Keys::refusal(const Step& step, std::span<const KeyChange
     const auto passes = [](std::int64_t more, std::uint64_t present, std::uint64_t limit) {
         return more > 0 && present + static_cast<std::uint64_t>(more) > limit;
     };
-    if (step.spares_room && (keys > 0 || bytes > 0)) return StorageFull{};
+    if (step.spares_room) {
+        const std::int64_t labels = step.level >= one_holder_level ? label_growth(changes) : 0;
+        if (keys > 0 || bytes > 0 || bytes + labels > 0) return StorageFull{};
+    }
     using What = LimitReached::What;
     if (passes(keys, keys_.size(), limits_.keys)) return LimitReached{What::keys};
     // A full store still takes a value that is no larger: it must not keep anybody from repairing
@@ -199,11 +230,16 @@ void Keys::change(Step& step, const KeyChange& change) {
 
 void Keys::change(Step& step, PackedKey* at, const KeyChange& change) {
     const auto& before = change.before;
+    if (step.is_preview) {
+        step.events.push_back(change.after ? EventBody(KeyPutEvent{change.after})
+                                           : KeyDeletedEvent{before->key, before->version});
+        return;
+    }
     const auto after = versions_.note(step, before, change.after);
     if (before) pins_.on_replaced(before, step.revision);
     count_held_key(step, sessions_, before, after);
     // Not kept with each key: its past has just been hashed, so the value is in the cache.
-    const std::uint64_t replaced = before ? row_hash(key_view_of(*before)) : 0;
+    const RowMeasure replaced = before ? measure_row(key_view_of(*before)) : RowMeasure{};
     if (before) leave(*at);
     if (!after) {
         step.events.emplace_back(KeyDeletedEvent{before->key, before->version});

@@ -81,11 +81,6 @@ public:
     // False: a key is of a session that is not there.
     [[nodiscard]] bool finish_load();
 
-    // As NameIndex::guess().
-    const PackedKey* guess(std::string_view key) const {
-        const auto* known = index_.guess(key);
-        return known != nullptr ? *known : nullptr;
-    }
     // These two make copies, which share only the texts.
     Ptr<KeyValue> find(std::string_view key) const;
     std::vector<Ptr<KeyValue>> list(std::string_view prefix, std::string_view after,

@@ -3,13 +3,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "statemachine/commands.h"
-
 namespace gavel::statemachine {
-
-// Returns whether the command has a key name, a key prefix or a rule's name of more than
-// name_bytes_max bytes. Such a command needs long_names_level.
-bool has_long_key_name(const Command& command);
 
 // Returns how many times the deletion of this key counts against Limits::deleted_at_once: once for
 // every name_bytes_max bytes of its name, rounded up. All names of one command go into one row of

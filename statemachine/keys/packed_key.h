@@ -67,7 +67,6 @@ public:
         return labels_->session != 0 ? labels_->session : labels_->marks.holder;
     }
     Ptr<KeyValue> copy() const;
-    [[gnu::always_inline]] void prefetch_value() const { value_.prefetch(); }
 
 private:
     // The name's size and its bytes follow the object in memory. The size takes one byte. If that

@@ -48,6 +48,8 @@ struct RollBackPlan {
     };
     std::vector<Change> changes{};  // By key.
     std::optional<Outcome> refused{};
+    // These are the first keys that cannot be rolled back, and that the command could except.
+    std::vector<std::string> blocking{};
 };
 
 }  // namespace gavel::statemachine

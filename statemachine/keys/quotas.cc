@@ -22,7 +22,7 @@ Outcome Quotas::set(Step& step, const SetQuota& command, const Use& in_use) {
     if (command.only_replaces && at == quotas_.end()) return PreconditionFailed{};
     if (!command.bounds.any()) {
         if (at == quotas_.end()) return RuleNotFound{};
-        step.rows.erase(quota_row(command.prefix), at->second.hash);
+        step.rows.erase(quota_row(command.prefix), at->second.measure);
         quotas_.erase(at);
         return Done{};
     }
@@ -31,9 +31,9 @@ Outcome Quotas::set(Step& step, const SetQuota& command, const Use& in_use) {
     }
     auto quota =
         std::make_shared<const Quota>(Quota{.prefix = command.prefix, .bounds = command.bounds});
-    const std::uint64_t replaced = at == quotas_.end() ? 0 : at->second.hash;
-    const std::uint64_t hash = step.rows.put(quota_row(command.prefix), quota, replaced);
-    quotas_.insert_or_assign(command.prefix, Entry{std::move(quota), hash, in_use});
+    const RowMeasure replaced = at == quotas_.end() ? RowMeasure{} : at->second.measure;
+    const RowMeasure measure = step.rows.put(quota_row(command.prefix), quota, replaced);
+    quotas_.insert_or_assign(command.prefix, Entry{std::move(quota), measure, in_use});
     return Done{};
 }
 
@@ -97,9 +97,9 @@ void Quotas::shrank(std::string_view key, const Use& less) {
     });
 }
 
-void Quotas::load(Ptr<Quota> quota, std::uint64_t hash) {
+void Quotas::load(Ptr<Quota> quota, RowMeasure measure) {
     const std::string prefix = quota->prefix;
-    quotas_.insert_or_assign(prefix, Entry{std::move(quota), hash, {}});
+    quotas_.insert_or_assign(prefix, Entry{std::move(quota), measure, {}});
 }
 
 void Quotas::count(const std::function<Use(std::string_view prefix)>& in_use) {

@@ -39,7 +39,7 @@ public:
     void grew(std::string_view key, const Use& more);
     void shrank(std::string_view key, const Use& less);
 
-    void load(Ptr<Quota> quota, std::uint64_t hash);
+    void load(Ptr<Quota> quota, RowMeasure measure);
     // What is loaded, counted anew.
     void count(const std::function<Use(std::string_view prefix)>& in_use);
 
@@ -50,7 +50,7 @@ public:
 private:
     struct Entry {
         Ptr<Quota> quota{};
-        std::uint64_t hash{};
+        RowMeasure measure{};
         Use use{};
     };
     using Table = std::map<std::string, Entry, std::less<>>;

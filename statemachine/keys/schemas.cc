@@ -26,7 +26,7 @@ Outcome Schemas::set(Step& step, const SetSchema& command) {
     if (command.only_replaces && at == schemas_.end()) return PreconditionFailed{};
     if (command.text.empty()) {
         if (at == schemas_.end()) return RuleNotFound{};
-        step.rows.erase(schema_row(command.prefix), at->second.hash);
+        step.rows.erase(schema_row(command.prefix), at->second.measure);
         schemas_.erase(at);
         return Done{};
     }
@@ -38,9 +38,9 @@ Outcome Schemas::set(Step& step, const SetSchema& command) {
                                                         .author = command.author,
                                                         .revision = step.revision,
                                                         .set_at = step.time});
-    const std::uint64_t replaced = at == schemas_.end() ? 0 : at->second.hash;
-    const std::uint64_t hash = step.rows.put(schema_row(command.prefix), schema, replaced);
-    schemas_.insert_or_assign(command.prefix, Entry{std::move(schema), hash});
+    const RowMeasure replaced = at == schemas_.end() ? RowMeasure{} : at->second.measure;
+    const RowMeasure measure = step.rows.put(schema_row(command.prefix), schema, replaced);
+    schemas_.insert_or_assign(command.prefix, Entry{std::move(schema), measure});
     return Done{};
 }
 
@@ -53,9 +53,9 @@ Revision Schemas::governing(std::string_view key) const {
     return revision;
 }
 
-void Schemas::load(Ptr<Schema> schema, std::uint64_t hash) {
+void Schemas::load(Ptr<Schema> schema, RowMeasure measure) {
     const std::string prefix = schema->prefix;
-    schemas_.insert_or_assign(prefix, Entry{std::move(schema), hash});
+    schemas_.insert_or_assign(prefix, Entry{std::move(schema), measure});
 }
 
 std::vector<Ptr<Schema>> Schemas::all() const {

@@ -29,14 +29,14 @@ public:
     // The revision of the one that governs the key; 0: none does.
     Revision governing(std::string_view key) const;
 
-    void load(Ptr<Schema> schema, std::uint64_t hash);
+    void load(Ptr<Schema> schema, RowMeasure measure);
     std::vector<Ptr<Schema>> all() const;
     void append_rows(std::vector<Row>& rows) const;
 
 private:
     struct Entry {
         Ptr<Schema> schema{};
-        std::uint64_t hash{};
+        RowMeasure measure{};
     };
 
     const Limits& limits_;

@@ -1,6 +1,7 @@
 #include "statemachine/keys/timeline.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/invariant.h"
@@ -49,8 +50,16 @@ Revision lasting_revision(const Ptr<KeyValue>& value) {
 }  // namespace
 
 KeyAt Timeline::at(std::string_view key, Revision revision) const {
-    const Name found = name(key);
-    return versions_.at(key, found.present, found.past, revision);
+    return at(name(key), revision);
+}
+
+// Even if a key's first values are gone, the later ones show when it was created.
+KeyAt Timeline::at(const Name& one, Revision revision, FormatLevel level) const {
+    KeyAt found = versions_.at(one.key, one.present, one.past, revision);
+    if (found.known || level < one_holder_level) return found;
+    const KeyValue* oldest = Versions::oldest_value(one.present, one.past);
+    return {.known = oldest != nullptr && revision < oldest->created &&
+                     revision >= versions_.absent_from(*oldest)};
 }
 
 KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size_t limit,
@@ -68,7 +77,7 @@ KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size
         for (const Name& one : next) {
             found.more = found.keys.size() == limit || looked_at == looked_at_max;
             if (found.more) return found;
-            KeyAt at = versions_.at(one.key, one.present, one.past, revision);
+            KeyAt at = this->at(one, revision);
             if (!at.known) {
                 return {.forgotten =
                             Forgotten{std::string(one.key),
@@ -112,6 +121,11 @@ KeysAt Timeline::list_pinned(const ListPins& pins, std::string_view pinned, std:
     return found;
 }
 
+std::size_t Timeline::name_count(std::string_view prefix, std::size_t most) const {
+    const std::size_t deleted = versions_.list_deleted(prefix, {}, most).size();
+    return std::min<std::size_t>(most, keys_.use_of(prefix).keys + deleted);
+}
+
 KeyChanges Timeline::changes(std::string_view key, Revision before, std::size_t limit) const {
     const auto [name_of, present, past] = name(key);
     KeyChanges found{.oldest = versions_.known_from(key, present, past),
@@ -129,25 +143,127 @@ KeyChanges Timeline::changes(std::string_view key, Revision before, std::size_t 
     return found;
 }
 
-RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLevel level) const {
-    using Reason = RollBackRefused::Reason;
-    RollBackPlan plan;
-    const auto refuse = [](RollBackRefused why) {
-        return RollBackPlan{.refused = Outcome(std::move(why))};
-    };
-    if (command.to > applied || command.if_as_at > applied) return refuse(refusal(Reason::future));
-    if (command.is_prefix && keys_.size() > limits_.rolled_back_looked_at &&
-        keys_.use_of(command.target).keys > limits_.rolled_back_looked_at) {
-        return refuse(refusal(Reason::too_many_keys));
+// Plans one rollback, key by key.
+class Timeline::Planner {
+public:
+    Planner(const Timeline& timeline, const RollBack& command, FormatLevel level)
+        : timeline_(timeline),
+          command_(command),
+          level_(level),
+          unmatched_(command.except.begin(), command.except.end()) {
+        const Revision floor =
+            command.is_prefix ? timeline.versions_.floor(command.target, true) : 0;
+        if (std::min(command.to, command.if_as_at.value_or(command.to)) < floor)
+            refused_ = refusal(Reason::compacted, {}, floor);
     }
 
-    std::optional<RollBackRefused> refused;
-    const Revision floor = command.is_prefix ? versions_.floor(command.target, true) : 0;
-    if (std::min(command.to, command.if_as_at.value_or(command.to)) < floor) {
-        refused = refusal(Reason::compacted, {}, floor);
+    void visit(const Name& one) {
+        if (is_excepted(one.key) || (refused_ && !is_about_one_key(*refused_))) return;
+        auto refused = plan_for(one);
+        if (!refused) return;
+        if (is_about_one_key(*refused) && plan_.blocking.size() < rollback_exceptions_max)
+            plan_.blocking.emplace_back(one.key);
+        if (!refused_) refused_ = std::move(refused);
     }
+
+    RollBackPlan finish() && {
+        if (!unmatched_.empty())
+            return {.refused = refusal(Reason::unmatched, *unmatched_.begin())};
+        if (refused_)
+            return {.refused = *std::move(refused_), .blocking = std::move(plan_.blocking)};
+        if (has_compared_ || level_ < one_holder_level) return std::move(plan_);
+        if (skipped_.empty()) return {.refused = KeyNotFound{}};
+        return {.refused = refusal(Reason::ephemeral, skipped_)};
+    }
+
+private:
+    using Reason = RollBackRefused::Reason;
+
+    static bool is_about_one_key(const RollBackRefused& refused) {
+        return !refused.key.empty() && refused.reason != Reason::changed;
+    }
+
+    bool is_excepted(std::string_view key) {
+        bool is_named = false;
+        for (const std::string& name : command_.except) {
+            if (names_a_tree(name) ? !key.starts_with(name) : key != name) continue;
+            unmatched_.erase(name);
+            is_named = true;
+        }
+        return is_named;
+    }
+
+    RollBackRefused forgotten(const Name& one) const {
+        return refusal(Reason::compacted, one.key,
+                       timeline_.versions_.known_from(one.key, one.present, one.past));
+    }
+
+    std::optional<RollBackRefused> change_since(const Name& one, Revision revision) const {
+        const KeyAt seen = timeline_.at(one, revision, level_);
+        if (!seen.known) return forgotten(one);
+        if (lasting_revision(seen.value) == lasting_revision(one.present)) return std::nullopt;
+        return refusal(Reason::changed, one.key);
+    }
+
+    // Ephemeral keys live and end with their sessions, so their values need not be known.
+    bool belongs_to_session(const Name& one, const KeyAt& then) const {
+        if (is_ephemeral(one.present))
+            return then.known || !level_1::needs_ephemeral_key_history(level_);
+        if (then.known) return is_ephemeral(then.value);
+        const KeyValue* oldest = Versions::oldest_value(one.present, one.past);
+        return level_ >= one_holder_level && !one.present && oldest != nullptr &&
+               oldest->session != 0 && oldest->created <= command_.to;
+    }
+
+    std::optional<RollBackRefused> plan_for(const Name& one) {
+        if (auto changed = command_.if_as_at ? change_since(one, *command_.if_as_at) : std::nullopt)
+            return changed;
+        const KeyAt then = timeline_.at(one, command_.to, level_);
+        if (belongs_to_session(one, then)) {
+            const bool hides_ordinary_value =
+                lasting_revision(then.value) != 0 && one.present->session != 0;
+            if (hides_ordinary_value && level_ >= one_holder_level)
+                return refusal(Reason::ephemeral, one.key);
+            if (skipped_.empty()) skipped_ = one.key;
+            return std::nullopt;
+        }
+        if (!then.known) return forgotten(one);
+        has_compared_ = has_compared_ || one.present || one.past != nullptr;
+        if (is_same(one.present, then.value)) return std::nullopt;
+        return refused_ ? std::nullopt : add({one.present, then.value});
+    }
+
+    std::optional<RollBackRefused> add(RollBackPlan::Change change) {
+        const Limits& limits = timeline_.limits_;
+        bytes_ += restored_footprint(change, command_);
+        plan_.changes.push_back(std::move(change));
+        if (plan_.changes.size() > limits.rolled_back_keys) return refusal(Reason::too_many_keys);
+        if (bytes_ > limits.rolled_back_bytes) return refusal(Reason::too_large);
+        return std::nullopt;
+    }
+
+    const Timeline& timeline_;
+    const RollBack& command_;
+    FormatLevel level_;
+    std::set<std::string_view> unmatched_;  // These exceptions have matched no key so far.
+    RollBackPlan plan_{};
+    std::uint64_t bytes_{};
+    std::optional<RollBackRefused> refused_{};  // The first refusal decides.
+    bool has_compared_{};
+    std::string skipped_{};  // This is the first key that belongs to a session.
+};
+
+RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLevel level) const {
+    using Reason = RollBackRefused::Reason;
+    if (command.to > applied || command.if_as_at > applied)
+        return {.refused = refusal(Reason::future)};
+    if (command.is_prefix && keys_.size() > limits_.rolled_back_looked_at &&
+        keys_.use_of(command.target).keys > limits_.rolled_back_looked_at) {
+        return {.refused = refusal(Reason::too_many_keys)};
+    }
+
+    Planner planner(*this, command, level);
     std::size_t looked_at = 0;
-    std::uint64_t bytes = 0;
     std::string after;
     for (bool more = true; more;) {
         const auto piece = command.is_prefix ? names(command.target, after, planned_at_once)
@@ -155,47 +271,12 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
         // This refusal goes before those of single keys, so the walk goes on behind them.
         looked_at += piece.size();
         if (looked_at > limits_.rolled_back_looked_at)
-            return refuse(refusal(Reason::too_many_keys));
-        for (const Name& one : piece) {
-            if (!refused) refused = plan_for(one, command, level, plan, bytes);
-        }
+            return {.refused = refusal(Reason::too_many_keys)};
+        for (const Name& one : piece) planner.visit(one);
         more = piece.size() == planned_at_once;
         if (more) after = piece.back().key;
     }
-    if (refused) return refuse(*std::move(refused));
-    return plan;
-}
-
-std::optional<RollBackRefused> Timeline::plan_for(const Name& one, const RollBack& command,
-                                                  FormatLevel level, RollBackPlan& plan,
-                                                  std::uint64_t& bytes) const {
-    using Reason = RollBackRefused::Reason;
-    if (auto changed = command.if_as_at ? change_since(one, *command.if_as_at) : std::nullopt)
-        return changed;
-    if (is_ephemeral(one.present) && !level_1::needs_ephemeral_key_history(level))
-        return std::nullopt;
-    const KeyAt then = versions_.at(one.key, one.present, one.past, command.to);
-    if (!then.known)
-        return refusal(Reason::compacted, one.key,
-                       versions_.known_from(one.key, one.present, one.past));
-    if (is_same(one.present, then.value)) return std::nullopt;
-    // They live and end with their sessions.
-    if (is_ephemeral(one.present) || is_ephemeral(then.value)) return std::nullopt;
-    plan.changes.push_back({one.present, then.value});
-    bytes += restored_footprint(plan.changes.back(), command);
-    if (plan.changes.size() > limits_.rolled_back_keys) return refusal(Reason::too_many_keys);
-    if (bytes > limits_.rolled_back_bytes) return refusal(Reason::too_large);
-    return std::nullopt;
-}
-
-std::optional<RollBackRefused> Timeline::change_since(const Name& one, Revision revision) const {
-    using Reason = RollBackRefused::Reason;
-    const KeyAt seen = versions_.at(one.key, one.present, one.past, revision);
-    if (!seen.known)
-        return refusal(Reason::compacted, one.key,
-                       versions_.known_from(one.key, one.present, one.past));
-    if (lasting_revision(seen.value) == lasting_revision(one.present)) return std::nullopt;
-    return refusal(Reason::changed, one.key);
+    return std::move(planner).finish();
 }
 
 std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string_view after,

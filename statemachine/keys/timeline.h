@@ -26,6 +26,8 @@ public:
     // `revision`.
     KeysAt list_pinned(const ListPins& pins, std::string_view pinned, std::string_view prefix,
                        std::string_view after, std::size_t limit, Revision revision) const;
+    // About how many keys have the prefix, with those that had it; counted up to `most`.
+    std::size_t name_count(std::string_view prefix, std::size_t most) const;
     KeyChanges changes(std::string_view key, Revision before, std::size_t limit) const;
     // Of a command executed after slot `applied`.
     RollBackPlan plan(const RollBack& command, Revision applied, FormatLevel level) const;
@@ -43,11 +45,9 @@ private:
     std::vector<Name> names(std::string_view prefix, std::string_view after,
                             std::size_t limit) const;
     Name name(std::string_view key) const;
-    // Adds what the command does to that key, if anything, to the plan and its bytes.
-    std::optional<RollBackRefused> plan_for(const Name& one, const RollBack& command,
-                                            FormatLevel level, RollBackPlan& plan,
-                                            std::uint64_t& bytes) const;
-    std::optional<RollBackRefused> change_since(const Name& one, Revision revision) const;
+    KeyAt at(const Name& one, Revision revision, FormatLevel level = newest_level) const;
+
+    class Planner;
 
     const Limits& limits_;
     const Keys& keys_;

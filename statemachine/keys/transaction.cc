@@ -1,9 +1,11 @@
 #include "statemachine/keys/transaction.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/keys/content_types.h"
 #include "statemachine/keys/draft.h"
 
 namespace gavel::statemachine {
@@ -60,21 +62,35 @@ bool same_json(std::string_view one, std::string_view other) {
     return a.at_end() && b.at_end() && !a.is_stuck() && !b.is_stuck();
 }
 
+bool is_json_string(const KeyValue& key) {
+    const std::string_view text = key.value.view();
+    const auto first = std::ranges::find_if_not(text, is_blank);
+    return first != text.end() && *first == '"' &&
+           form_required_by(key.content_type.view()) == ValueForm::json;
+}
+
+bool has_json_string(const KeyValue& key, std::string_view text) {
+    if (!is_json_string(key)) return false;
+    const auto parsed = nlohmann::json::parse(key.value.view(), nullptr, false);
+    return parsed.is_string() && parsed.get_ref<const std::string&>() == text;
+}
+
 // Whether the operation writes this key, or may.
 bool writes(const Operation& operation, std::string_view key) {
     if (const auto* put = std::get_if<PutOperation>(&operation)) return put->key == key;
     const auto* remove = std::get_if<DeleteOperation>(&operation);
     if (remove == nullptr || !key.starts_with(remove->key)) return false;
     if (key.size() == remove->key.size()) return true;
-    return remove->recursive && key[remove->key.size()] == '/';
+    return remove->recursive && key.starts_with(tree_of(remove->key));
 }
 
 }  // namespace
 
 std::uint64_t Transaction::bytes_to_look_through(const Compare& compare) const {
-    if (compare.kind != Compare::Kind::json) return 0;
+    if (!compare.parses_json()) return 0;
     const auto value = keys_.find(compare.name);
-    return value ? value->value.size() : 0;
+    if (!value || (compare.kind == Compare::Kind::string && !is_json_string(*value))) return 0;
+    return value->value.size();
 }
 
 bool Transaction::holds(const Compare& compare) const {
@@ -98,6 +114,9 @@ bool Transaction::holds(const Compare& compare) const {
         case Kind::json:
             return value && (value->value == compare.value ||
                              same_json(value->value.view(), compare.value.view()));
+        case Kind::string:
+            return value &&
+                   (value->value == compare.value || has_json_string(*value, compare.value.view()));
         case Kind::token:
             break;
     }

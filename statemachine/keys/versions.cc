@@ -130,12 +130,12 @@ void Versions::add(Step& step, Record& record, KeyRecord change) {
     Turn turn{step.revision, statemachine::revision_of(change), step.age_clock, &record};
     auto version = std::make_shared<const PastVersion>(
         PastVersion{.change = std::move(change), .over = turn.over, .over_at = turn.over_at});
-    const std::uint64_t hash = step.rows.put(version_row(record.key, turn.revision), version);
+    const RowMeasure measure = step.rows.put(version_row(record.key, turn.revision), version);
 
     turn.bytes = footprint(*version);
     bytes_ += turn.bytes;
     if (!turns_.empty() && goes_before(turn, turns_.back())) is_in_order_ = false;
-    record.past.push_back({std::move(version), hash, turns_.insert(turns_.end(), turn)});
+    record.past.push_back({std::move(version), measure, turns_.insert(turns_.end(), turn)});
     note_end(record);
     if (record.past.size() > limits_.versions_per_key) raise_floor(step, take_first(step, record));
 }
@@ -190,8 +190,6 @@ void Versions::move_boundary() {
         turn->is_older = true;
         older_.add(share_item_of(*turn));
         newest_older_ = turn;
-        if (const auto next = std::next(turn); next != turns_.end())
-            prefetch(next->record, sizeof(Record));
     }
     while (newest_older_ &&
            bytes_ - older_.weight() + (*newest_older_)->bytes <= newest_bytes_max) {
@@ -200,33 +198,6 @@ void Versions::move_boundary() {
         older_.remove(share_item_of(*turn));
         newest_older_ = turn != turns_.begin() ? std::optional(std::prev(turn)) : std::nullopt;
     }
-}
-
-// Old pieces have long left the processor's cache, and each is several pointers deep. Each loop
-// fetches one level of all of them, instead of waiting for one after the other.
-std::vector<Versions::Record*> Versions::records_of(
-    const std::vector<FairShare::Item>& items) const {
-    std::vector<Record*> records;
-    records.reserve(items.size());
-    for (const auto& item : items) prefetch(item.name.data(), 1);
-    for (const auto& item : items) prefetch(guess(item.name), sizeof(Record));
-    for (const auto& item : items)
-        records.emplace_back(records_.find(item.name)->get())->prefetch_parts();
-    for (const Record* record : records) {
-        prefetch_shared(record->past.front().version);
-        prefetch(&*record->past.front().turn, sizeof(Turn));
-    }
-    for (const Record* record : records) {
-        const Piece& first = record->past.front();
-        if (const auto* value = std::get_if<Ptr<KeyValue>>(&first.version->change))
-            prefetch_shared(*value);
-        if (first.turn != turns_.begin()) prefetch(&*std::prev(first.turn), 1);
-    }
-    for (const Record* record : records) {
-        if (const auto* value = std::get_if<Ptr<KeyValue>>(&record->past.front().version->change))
-            (*value)->value.prefetch_head();
-    }
-    return records;
 }
 
 std::size_t Versions::evict(Step& step, std::size_t most) {
@@ -238,9 +209,10 @@ std::size_t Versions::evict(Step& step, std::size_t most) {
     items.resize(std::min(items.size(), most));
     older_.remove_together(items);
     GapSummary all;
-    for (Record* record : records_of(items)) {
-        record->past.front().turn->is_older = false;
-        const GapSummary gap = take_first(step, *record);
+    for (const FairShare::Item& item : items) {
+        Record& record = **records_.find(item.name);
+        record.past.front().turn->is_older = false;
+        const GapSummary gap = take_first(step, record);
         if (gap.pattern) all.add(*gap.pattern, gap.through);
     }
     raise_floor(step, all);
@@ -282,7 +254,7 @@ GapSummary Versions::take_first(Step& step, Record& record) {
     }
     bytes_ -= first.turn->bytes;
     turns_.erase(first.turn);
-    step.rows.erase(version_row(record.key, revision), first.hash);
+    step.rows.erase(version_row(record.key, revision), first.measure);
     GapSummary gap;
     if (!record.past.empty()) return gap;
     if (record.ends_in_deletion) gap.add(exact_pattern({Subject::Kind::key, record.key}), revision);
@@ -304,12 +276,12 @@ Revision Versions::floor(std::string_view name, bool is_prefix) const {
     return gaps_.has_started() ? gaps_.floor({Subject::Kind::key, name}, is_prefix) : floor_;
 }
 
-void Versions::load(Ptr<PastVersion> version, std::uint64_t hash) {
+void Versions::load(Ptr<PastVersion> version, RowMeasure measure) {
     Record& record = record_of(name_of(version->change));
     const Turn turn{version->over, statemachine::revision_of(version->change), version->over_at,
                     &record, footprint(*version)};
     bytes_ += turn.bytes;
-    record.past.push_back({std::move(version), hash, turns_.insert(turns_.end(), turn)});
+    record.past.push_back({std::move(version), measure, turns_.insert(turns_.end(), turn)});
 }
 
 bool Versions::finish_load(Revision floor) {
@@ -391,12 +363,20 @@ Revision Versions::known_from(std::string_view key, const Ptr<KeyValue>& present
     if (past != nullptr && is_deletion(past->front().version->change)) {
         return revision_of(past->front());
     }
-    const Ptr<KeyValue>& oldest =
-        past != nullptr ? std::get<Ptr<KeyValue>>(past->front().version->change) : present;
-    if (!oldest) return floor(key, false);
-    if (oldest->created != oldest->modified) return oldest->modified;
-    if (oldest->deleted_before != 0) return oldest->deleted_before;
-    return std::min(floor(key, false), oldest->created);
+    const KeyValue* oldest = oldest_value(present, past);
+    if (oldest == nullptr) return floor(key, false);
+    return oldest->created != oldest->modified ? oldest->modified : absent_from(*oldest);
+}
+
+const KeyValue* Versions::oldest_value(const Ptr<KeyValue>& present, const Past* past) {
+    if (past == nullptr) return present.get();
+    const auto* value = std::get_if<Ptr<KeyValue>>(&past->front().version->change);
+    return value != nullptr ? value->get() : nullptr;
+}
+
+Revision Versions::absent_from(const KeyValue& value) const {
+    if (value.deleted_before != 0) return value.deleted_before;
+    return std::min(floor(value.key, false), value.created);
 }
 
 void Versions::append_rows(std::vector<Row>& rows) const {

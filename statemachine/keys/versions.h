@@ -11,7 +11,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/prefetch.h"
 #include "statemachine/containers/name_index.h"
 #include "statemachine/keys/past.h"
 #include "statemachine/limits.h"
@@ -50,7 +49,7 @@ public:
     };
     struct Piece {
         Ptr<PastVersion> version{};
-        std::uint64_t hash{};
+        RowMeasure measure{};
         std::list<Turn>::const_iterator turn{};
     };
     using Past = boost::container::small_vector<Piece, 1>;  // Oldest first, never empty.
@@ -58,12 +57,6 @@ public:
         std::string key{};
         Past past{};
         bool ends_in_deletion{};
-
-        [[gnu::always_inline]] void prefetch_parts() const {
-            prefetch(key.data(), 1);
-            prefetch(&past.front(), 1);
-            prefetch(&past.back(), 2 * sizeof(Piece));
-        }
     };
 
     explicit Versions(const Limits& limits);
@@ -82,8 +75,8 @@ public:
     // Forgets all old values of one key, and gives their number.
     std::size_t erase(Step& step, std::string_view key, bool is_present);
 
-    void load(Ptr<PastVersion> version, std::uint64_t hash);
-    void load(Ptr<HistoryGap> gap, std::uint64_t hash) { gaps_.load(std::move(gap), hash); }
+    void load(Ptr<PastVersion> version, RowMeasure measure);
+    void load(Ptr<HistoryGap> gap, RowMeasure measure) { gaps_.load(std::move(gap), measure); }
     // Called once all is loaded. False: no commands can have left this.
     [[nodiscard]] bool finish_load(Revision floor);
 
@@ -97,11 +90,6 @@ public:
 
     // Null: nothing is kept of that key's past.
     const Past* find(std::string_view key) const;
-    // As NameIndex::guess().
-    const Record* guess(std::string_view key) const {
-        const auto* found = records_.guess(key);
-        return found != nullptr ? found->get() : nullptr;
-    }
     struct Named {
         std::string_view key{};
         const Past* past{};
@@ -118,6 +106,10 @@ public:
              Revision revision) const;
     // From there on, what the key was is known.
     Revision known_from(std::string_view key, const Ptr<KeyValue>& present, const Past* past) const;
+    // Returns the key's oldest value that is known, if no deletion precedes it.
+    static const KeyValue* oldest_value(const Ptr<KeyValue>& present, const Past* past);
+    // Returns the revision from which the key was absent until this value's key was created.
+    Revision absent_from(const KeyValue& value) const;
 
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
@@ -133,7 +125,6 @@ private:
     void add(Step& step, Record& record, KeyRecord change);
     void put_in_order();
     void move_boundary();
-    std::vector<Record*> records_of(const std::vector<FairShare::Item>& items) const;
     // Returns the gap that this leaves, which is empty unless the key's last deletion is gone.
     GapSummary take_first(Step& step, Record& record);
     void raise_floor(Step& step, const GapSummary& gap);

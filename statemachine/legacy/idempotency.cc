@@ -4,7 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/exhaustive.h"
 #include "base/invariant.h"
 
 namespace gavel::statemachine {
@@ -26,13 +25,8 @@ struct Frees {
     bool operator()(const SetSchema& command) const { return command.text.empty(); }
     bool operator()(const ChangeAccess&) const { return true; }
     bool operator()(const ErasePast&) const { return true; }
-    template <OneOf<NoteTokenUses, LeaderStart, OpenSession, ExpireSession, ExpireSessions,
-                    AcquireLock, AcquireLocks, PutKey, Transact, RollBack, ChangeMembers,
-                    PinMembers, RaiseLevel, ConsulTransact>
-                  Other>
-    bool operator()(const Other&) const {
-        return false;
-    }
+    // This includes every command from level 8 on, which never reaches this table.
+    bool operator()(const auto&) const { return false; }
 };
 
 }  // namespace
@@ -68,7 +62,7 @@ std::optional<TimeMs> Idempotency::next_early_expiry() const {
 
 void Idempotency::forget(Step& step, Records::iterator at) {
     leave(*at->second.record);
-    step.rows.erase(idempotency_row(at->first.second, at->first.first), at->second.hash);
+    step.rows.erase(idempotency_row(at->first.second, at->first.first), at->second.measure);
     records_.erase(at);
 }
 
@@ -109,16 +103,13 @@ Ptr<IdempotencyRecord> Idempotency::find(const Step& step, const IdempotencyKey&
     return before != nullptr && before->fingerprint == key.fingerprint ? before : nullptr;
 }
 
-admission::Decision Idempotency::admit(Step& step, std::string_view key, const Command& command) {
+admission::Decision Idempotency::admit(Step& step, std::string_view key, const Command& command,
+                                       const admission::Terms& terms) {
     using What = LimitReached::What;
     if (records_.contains(Name{step.owner(), key})) return admission::Record{};
     if (const std::uint64_t own_max = step.allowance().idempotency_keys; own_max != 0) {
-        // An allowance keeps nobody from letting go, nor an operator from raising it.
-        const bool lets_go = std::holds_alternative<ReleaseLock>(command) ||
-                             std::holds_alternative<EndSession>(command) ||
-                             std::holds_alternative<ChangeAccess>(command);
-        if (!has_own_room(step, lets_go ? 2 * own_max : own_max)) {
-            if (admission::is_idempotent(command)) return admission::SkipRecord{};
+        if (!has_own_room(step, terms.doubles_allowance ? 2 * own_max : own_max)) {
+            if (terms.is_idempotent) return admission::SkipRecord{};
             return admission::Refuse{LimitReached{What::own_idempotency_keys}};
         }
     }
@@ -126,8 +117,7 @@ admission::Decision Idempotency::admit(Step& step, std::string_view key, const C
         std::visit(Frees{}, command) ? limits_.idempotency_keys : most(limits_);
     if (records_.size() < room) return admission::Record{};
     // Or one identity could keep all from letting go, and the operator from shutting it out.
-    if (step.identity != nullptr && admission::is_idempotent(command))
-        return admission::SkipRecord{};
+    if (step.identity != nullptr && terms.is_idempotent) return admission::SkipRecord{};
     return admission::Refuse{LimitReached{What::idempotency_keys}};
 }
 
@@ -175,13 +165,13 @@ void Idempotency::settle(Step& step, const SettledWait& wait) {
 void Idempotency::store(Step& step, Entry& entry, IdempotencyRecord record) {
     RowKey row = idempotency_row(record.key, record.owner);
     entry.record = std::make_shared<const IdempotencyRecord>(std::move(record));
-    entry.hash = step.rows.put(std::move(row), entry.record, entry.hash);
+    entry.measure = step.rows.put(std::move(row), entry.record, entry.measure);
 }
 
-void Idempotency::load(Ptr<IdempotencyRecord> record, std::uint64_t hash) {
+void Idempotency::load(Ptr<IdempotencyRecord> record, RowMeasure measure) {
     const auto at = records_.try_emplace({record->owner, record->key}).first;
     enter(at, record->revision);
-    at->second = {std::move(record), hash};
+    at->second = {std::move(record), measure};
 }
 
 void Idempotency::append_rows(std::vector<Row>& rows) const {

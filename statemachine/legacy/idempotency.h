@@ -31,7 +31,8 @@ public:
     // anonymous, before it had a token.
     Ptr<IdempotencyRecord> find(const Step& step, const IdempotencyKey& key) const;
     // An identity at its allowance gives up its oldest key, if that is old enough.
-    admission::Decision admit(Step& step, std::string_view key, const Command& command);
+    admission::Decision admit(Step& step, std::string_view key, const Command& command,
+                              const admission::Terms& terms);
     std::size_t count() const { return records_.size(); }
     std::size_t count_of(IdentityId owner) const;
     // Without the keys that are only waiting to be removed.
@@ -47,14 +48,14 @@ public:
     // The acquire that went into a queue under this key has come to its end.
     void settle(Step& step, const SettledWait& wait);
 
-    void load(Ptr<IdempotencyRecord> record, std::uint64_t hash);
+    void load(Ptr<IdempotencyRecord> record, RowMeasure measure);
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
 
 private:
     struct Entry {
         Ptr<IdempotencyRecord> record{};
-        std::uint64_t hash{};
+        RowMeasure measure{};
     };
 
     using Name = std::pair<IdentityId, std::string_view>;

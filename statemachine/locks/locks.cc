@@ -239,6 +239,11 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
         hand_on(step, std::move(touched));
         return outcome;
     }
+    const std::size_t metadata_bytes = first->second.queue.at(place)->details.metadata.size();
+    if (step.spares_room && step.level >= one_holder_level &&
+        asked.details.metadata.size() > metadata_bytes) {
+        return StorageFull{};
+    }
     if (const auto exceeded = exceeded_own_limit(step, asked, *first->second.queue.at(place))) {
         return *exceeded;
     }
@@ -250,7 +255,7 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
             activity_.record(step.revision, part->first, asked.session);
         Ptr<Waiter>& present = entry.queue[place];
         RowKey row = waiter_row(*present);
-        const std::uint64_t replaced = row_hash(row, present);
+        const RowMeasure replaced = measure_row(row, present);
         Waiter waiter = *present;
         waiter.attempt = step.revision;
         waiter.wait = asked.wait;
@@ -277,7 +282,7 @@ void Locks::change_asker(Step& step, const std::string& lock, SessionId session,
     if (waiter.leave_after > 0) waiter.member = step.member;
     if (present->attempt != attempt || waiter == *present) return;
     RowKey row = waiter_row(*present);
-    const std::uint64_t replaced = row_hash(row, present);
+    const RowMeasure replaced = measure_row(row, present);
     present = std::make_shared<const Waiter>(std::move(waiter));
     step.rows.put(std::move(row), present, replaced);
 }
@@ -298,6 +303,7 @@ OpenSession Locks::opening_of(const Asked& asked) {
 
 // The first of them that cannot be had at once; null: there is none.
 const std::string* Locks::blocked(const Asked& asked) const {
+    if (is_paused()) return &asked.locks.front().name;
     for (const Wanted& wanted : asked.locks) {
         const auto at = locks_.find(wanted.name);
         if (at == locks_.end()) continue;
@@ -311,7 +317,7 @@ bool Locks::is_delayed(const Entry& entry) const { return entry.record && entry.
 
 // Whether another one can be granted it, as far as its holders go.
 bool Locks::fits(const Entry& entry, LockMode mode, std::uint64_t limit) const {
-    if (is_delayed(entry)) return false;
+    if (is_delayed(entry) || is_paused()) return false;
     if (entry.holders.empty()) return true;
     if (mode == LockMode::exclusive) return false;
     const Holder& one = *entry.holders.begin()->second.holder;
@@ -319,14 +325,16 @@ bool Locks::fits(const Entry& entry, LockMode mode, std::uint64_t limit) const {
 }
 
 std::size_t Locks::capacity(std::uint64_t limit) const {
-    const std::size_t most = holders_max(limits_, level_);
+    const std::size_t most = holders_max(limits_, globals_.level);
     return limit == 0 ? most : std::min<std::size_t>(limit, most);
 }
 
 LockHeld Locks::refusal(std::string_view name, std::uint64_t position, bool one_of_several) const {
-    const Entry& entry = locks_.find(name)->second;
     LockHeld held{.position = position};
     if (one_of_several) held.lock = name;
+    const auto at = locks_.find(name);
+    if (at == locks_.end()) return held;  // Locks are paused.
+    const Entry& entry = at->second;
     if (!entry.holders.empty()) {
         const Holder& longest = *entry.holders.begin()->second.holder;
         held.holder = longest.session;

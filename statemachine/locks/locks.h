@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "statemachine/commands.h"
-#include "statemachine/containers/named_table.h"
+#include "statemachine/containers/name_index.h"
 #include "statemachine/limits.h"
 #include "statemachine/locks/claims.h"
 #include "statemachine/locks/lock_activity.h"
@@ -37,9 +37,8 @@ namespace gavel::statemachine {
 // lock's queue as O(log n).
 class Locks {
 public:
-    // `level` is that of the state, and changes with it.
-    Locks(const Limits& limits, const FormatLevel& level, Sessions& sessions)
-        : limits_(limits), level_(level), sessions_(sessions) {}
+    Locks(const Limits& limits, const Globals& globals, Sessions& sessions)
+        : limits_(limits), globals_(globals), sessions_(sessions) {}
 
     // `idempotency_key` is the command's own, to be settled when the wait ends; may be empty.
     Outcome acquire(Step& step, const AcquireLock& command, std::string_view idempotency_key);
@@ -47,6 +46,9 @@ public:
     Outcome release(Step& step, const ReleaseLock& command);
     Outcome leave_queue(Step& step, const LeaveQueue& command);
     void end_delay(Step& step, const EndLockDelay& command);
+    // See Session::dismissed. Others move up by hand_on() with the names added to `touched`.
+    void dismiss(Step& step, SessionId session, const std::string& author,
+                 const std::string& reason, std::vector<std::string>& touched);
     using Names = std::vector<std::string>;
     // The session has ended: it leaves the queues that it stands in, and lets go of what it held,
     // at most so many locks of it; gives how many. `delay` is how long they stay with nobody.
@@ -55,7 +57,7 @@ public:
     std::size_t free_held(Step& step, SessionId session, ReleaseReason reason, DurationMs delay,
                           std::size_t most, Names& touched);
     void hand_on(Step& step, Names touched);
-    // The level has risen, and may let more sessions share a lock.
+    // The level has risen and may let more sessions share a lock, or the pause is over.
     void hand_on_all(Step& step);
     // If that attempt still waits there, it does so by the step's caller and member from now on.
     void change_asker(Step& step, const std::string& lock, SessionId session, Revision attempt);
@@ -65,8 +67,8 @@ public:
                    Names& touched);
 
     // Locks, holders and waiters in any order; finish_load() then connects them.
-    void load(Ptr<Lock> lock, std::uint64_t hash);
-    void load(Ptr<Holder> holder, std::uint64_t hash);
+    void load(Ptr<Lock> lock, RowMeasure measure);
+    void load(Ptr<Holder> holder, RowMeasure measure);
     void load(Ptr<Waiter> waiter);
     // False: they do not fit together.
     [[nodiscard]] bool finish_load();
@@ -76,12 +78,14 @@ public:
         return session == 0 ? holder_with(name, token) != nullptr
                             : claims_.token(session, name) == token;
     }
+    bool is_live(const Guard& guard) const;
     Token live_token(std::string_view name) const;  // The latest one; 0: nobody has the lock.
     Ptr<Holder> holder_with(std::string_view name, Token token) const;
     Ptr<Holder> holder(std::string_view name, SessionId session) const;
     std::vector<SessionId> holders_meant_by(const ReleaseLock& command) const;  // Of force.
     std::optional<LockView> find(std::string_view name, LockShown shown) const;
     std::size_t queue_length(std::string_view name) const;
+    std::size_t contender_count(std::string_view name) const;  // Its holders and waiters.
     Revision place(std::string_view name, SessionId session) const {
         return claims_.place(session, name).value_or(0);
     }
@@ -105,12 +109,12 @@ private:
     using Wanted = AcquireLocks::Wanted;
     struct Held {
         Ptr<Holder> holder{};
-        std::uint64_t hash{};
+        RowMeasure measure{};
     };
     using Holders = std::map<std::pair<Token, SessionId>, Held>;
     struct Entry {
         Ptr<Lock> record{};  // Null: there is nothing to remember.
-        std::uint64_t hash{};
+        RowMeasure measure{};
         Holders holders{};
         WaitQueue queue{};
         std::size_t sharing{};  // Who share it or wait to.
@@ -133,6 +137,7 @@ private:
         DurationMs delay{};
         std::string_view author{};
         std::string_view comment{};
+        std::string_view identity{};
     };
 
     // locks.cc
@@ -155,6 +160,7 @@ private:
     SessionId session_of(Step& step, const Asked& asked);
     static OpenSession opening_of(const Asked& asked);
     bool is_delayed(const Entry& entry) const;
+    bool is_paused() const { return globals_.locks_paused_until != 0; }
     bool fits(const Entry& entry, LockMode mode, std::uint64_t limit) const;
     std::size_t capacity(std::uint64_t limit) const;
     const std::string* blocked(const Asked& asked) const;
@@ -169,7 +175,7 @@ private:
     Ptr<Waiter> dequeue(Step& step, Table::iterator at, Revision place, Names& touched);
     void settle(Step& step, Ptr<Waiter> waiter, const Outcome& outcome) const;
     void grant(Step& step, Table::iterator at, Holder holder);
-    void vacate(Step& step, Table::iterator at, SessionId session, const Letting& letting);
+    void vacate(Step& step, Table::iterator at, SessionId session, Letting letting);
     bool is_next(Table::iterator at, Revision place);
     void hand_on_to(Step& step, Table::iterator at, Revision place, Names& touched);
     void delay(Step& step, Table::iterator at, DurationMs delay, IdentityId owner = anonymous_id);
@@ -186,7 +192,7 @@ private:
     void check(const std::string& name, const Entry& entry) const;
 
     const Limits& limits_;
-    const FormatLevel& level_;
+    const Globals& globals_;
     Sessions& sessions_;
     Table locks_;
     Claims claims_;

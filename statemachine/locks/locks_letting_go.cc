@@ -6,6 +6,7 @@
 #include "base/invariant.h"
 #include "statemachine/clocks.h"
 #include "statemachine/legacy/level_1.h"
+#include "statemachine/lock_pause.h"
 #include "statemachine/locks/locks.h"
 #include "statemachine/rows/row_hash.h"
 
@@ -71,28 +72,32 @@ std::vector<SessionId> Locks::holders_meant_by(const ReleaseLock& command) const
 Outcome Locks::break_lock(Step& step, Table::iterator at, const ReleaseLock& command) {
     const std::vector<SessionId> broken = holders_meant_by(command);
     const bool everything = !command.session && !command.token;
-    const bool ends_delay = everything && !command.asks_first && is_delayed(at->second);
+    // With the expired holder's token, the command cannot take the lock from the next holder.
+    const auto names_expired = [&](const std::optional<LastRelease>& last) {
+        return step.level >= one_holder_level && broken.empty() && last &&
+               command.token == last->token;
+    };
+    const bool ends_delay = !command.asks_first && is_delayed(at->second) &&
+                            (everything || names_expired(at->second.record->last_release));
     if (broken.empty() && !ends_delay) {
         const auto& holders = at->second.holders;
         return NotHolder{holders.empty() ? 0 : holders.begin()->second.holder->session};
     }
     if (command.asks_first) {
         Names touched;
-        for (const SessionId session : broken) {
-            sessions_.dismiss(step, session, command.author, command.reason);
-            activity_.record(step.revision, at->first, session);
-            // It could not keep what it would be granted.
-            leave_queues(step, session, touched);
-        }
+        for (const SessionId session : broken)
+            dismiss(step, session, command.author, command.reason, touched);
         hand_on(step, std::move(touched));
         return refusal(command.name, 0, false);
     }
+    const std::string identity = step.identity_name();
     for (const SessionId session : broken) {
         vacate(step, at, session,
                {.reason = ReleaseReason::forced,
                 .delay = 0,
                 .author = command.author,
-                .comment = command.reason});
+                .comment = command.reason,
+                .identity = identity});
     }
     const auto& last = at->second.record->last_release;
     const LockReleased released{last ? last->token : 0};
@@ -104,11 +109,20 @@ Outcome Locks::break_lock(Step& step, Table::iterator at, const ReleaseLock& com
                                            .mode = {},
                                            .author = command.author,
                                            .comment = command.reason,
-                                           .identity = step.identity_name()});
+                                           .identity = identity});
     }
     if (ends_delay) delay(step, at, 0);
     hand_on(step, {command.name});
     return released;
+}
+
+void Locks::dismiss(Step& step, SessionId session, const std::string& author,
+                    const std::string& reason, Names& touched) {
+    sessions_.dismiss(step, session, author, reason);
+    for (const auto& [name, token] : claims_.of(session).held)
+        activity_.record(step.revision, std::string(name), session);
+    // It could not keep what it would be granted.
+    leave_queues(step, session, touched);
 }
 
 Outcome Locks::leave_queue(Step& step, const LeaveQueue& command) {
@@ -192,7 +206,9 @@ void Locks::grant(Step& step, Table::iterator at, Holder holder) {
     }
     claims_.hold(holder.session, at->first, holder.token);
     ++held_;
-    step.usage->add(charge_of(sessions_.at(holder.session), holder));
+    const Session& session = sessions_.at(holder.session);
+    step.usage->add(charge_of(session, holder));
+    if (outlives_its_cluster(at->first)) step.record_lease_of(session);
     activity_.record(step.revision, at->first, holder.session);
     step.events.emplace_back(LockEvent{.lock = at->first,
                                        .change = LockEvent::Change::acquired,
@@ -202,18 +218,18 @@ void Locks::grant(Step& step, Table::iterator at, Holder holder) {
     RowKey row = holder_row(holder);
     const std::pair key{holder.token, holder.session};
     auto held = std::make_shared<const Holder>(std::move(holder));
-    const std::uint64_t hash = step.rows.put(std::move(row), held);
-    entry.holders.emplace(key, Held{std::move(held), hash});
+    const RowMeasure measure = step.rows.put(std::move(row), held);
+    entry.holders.emplace(key, Held{std::move(held), measure});
 }
 
 // Takes the lock from a holder. It goes to nobody else until hand_on().
-void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Letting& letting) {
+void Locks::vacate(Step& step, Table::iterator at, SessionId session, Letting letting) {
     using Kind = LockEvent::Change;
     Entry& entry = at->second;
     const Token token = claims_.token(session, at->first).value();
     const auto node = entry.holders.extract({token, session});
     const Holder& holder = *node.mapped().holder;
-    step.rows.erase(holder_row(holder), node.mapped().hash);
+    step.rows.erase(holder_row(holder), node.mapped().measure);
     if (holder.mode == LockMode::shared && --entry.sharing == 0) entry.limit = 0;
     if (claims_.release(session, at->first)) step.unclaimed.push_back(session);
     --held_;
@@ -221,8 +237,14 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
     step.usage->remove(charge_of(holding, holder));
     activity_.record(step.revision, at->first, session);
 
+    // However a dismissed session gives the lock up, it does so because it was told to.
+    if (step.level >= one_holder_level && holding.dismissed != 0 &&
+        letting.reason != ReleaseReason::forced) {
+        letting = {ReleaseReason::forced, letting.delay, holding.dismissed_by,
+                   holding.dismissed_for, holding.dismissed_identity};
+    }
     const bool forced = letting.reason == ReleaseReason::forced;
-    const std::string identity = forced ? step.identity_name() : std::string();
+    const std::string identity(letting.identity);
     Lock lock = entry.record ? *entry.record : Lock{.name = at->first};
     lock.last_release = LastRelease{.session = session,
                                     .token = token,
@@ -336,8 +358,8 @@ Ptr<Waiter> Locks::dequeue(Step& step, Table::iterator at, Revision place, Names
     if (entry.queue.empty()) waited_.erase(at->first);
     activity_.record(step.revision, at->first, waiter->session);
     RowKey row = waiter_row(*waiter);
-    const std::uint64_t hash = row_hash(row, waiter);
-    step.rows.erase(std::move(row), hash);
+    const RowMeasure measure = measure_row(row, waiter);
+    step.rows.erase(std::move(row), measure);
     if (waiter->mode == LockMode::shared && --entry.sharing == 0) entry.limit = 0;
     if (claims_.leave(waiter->session, at->first)) step.unclaimed.push_back(waiter->session);
     several_.erase(place);
@@ -384,7 +406,7 @@ void Locks::rest(Step& step, Table::iterator at) {
 
     const auto oldest = locks_.find(idle_.begin()->second);
     idle_.erase(idle_.begin());
-    step.rows.erase(lock_row(oldest->first), oldest->second.hash);
+    step.rows.erase(lock_row(oldest->first), oldest->second.measure);
     locks_.erase(oldest);
 }
 
@@ -392,11 +414,11 @@ void Locks::store(Step& step, Table::iterator at, Lock lock) {
     Entry& entry = at->second;
     if (lock.last_release || lock.delay > 0) {
         entry.record = std::make_shared<const Lock>(std::move(lock));
-        entry.hash = step.rows.put(lock_row(at->first), entry.record, entry.hash);
+        entry.measure = step.rows.put(lock_row(at->first), entry.record, entry.measure);
     } else {
-        step.rows.erase(lock_row(at->first), entry.hash);
+        step.rows.erase(lock_row(at->first), entry.measure);
         entry.record = nullptr;
-        entry.hash = 0;
+        entry.measure = {};
     }
 }
 

@@ -8,16 +8,16 @@
 
 namespace gavel::statemachine {
 
-void Locks::load(Ptr<Lock> lock, std::uint64_t hash) {
+void Locks::load(Ptr<Lock> lock, RowMeasure measure) {
     Entry& entry = locks_.find_or_add(lock->name)->second;
     entry.record = std::move(lock);
-    entry.hash = hash;
+    entry.measure = measure;
 }
 
-void Locks::load(Ptr<Holder> holder, std::uint64_t hash) {
+void Locks::load(Ptr<Holder> holder, RowMeasure measure) {
     Entry& entry = locks_.find_or_add(holder->lock)->second;
     const std::pair key{holder->token, holder->session};
-    entry.holders.insert_or_assign(key, Held{std::move(holder), hash});
+    entry.holders.insert_or_assign(key, Held{std::move(holder), measure});
 }
 
 void Locks::load(Ptr<Waiter> waiter) { loaded_waiters_.push_back(std::move(waiter)); }
@@ -115,6 +115,11 @@ std::size_t Locks::queue_length(std::string_view name) const {
     return at == locks_.end() ? 0 : at->second.queue.size();
 }
 
+std::size_t Locks::contender_count(std::string_view name) const {
+    const auto at = locks_.find(name);
+    return at == locks_.end() ? 0 : at->second.holders.size() + at->second.queue.size();
+}
+
 Revision Locks::attempt(std::string_view name, SessionId session) const {
     const auto place = claims_.place(session, name);
     return place ? locks_.find(name)->second.queue.at(*place)->attempt : 0;
@@ -187,6 +192,16 @@ void Locks::append_rows(std::vector<Row>& rows) const {
 }
 
 // One lock, by itself.
+bool Locks::is_live(const Guard& guard) const {
+    if (!is_live(guard.lock, guard.token, guard.session)) return false;
+    if (guard.locks_held <= 1) return true;
+    const SessionId session =
+        guard.session != 0 ? guard.session : holder_with(guard.lock, guard.token)->session;
+    const auto has_token = [&](const auto& held) { return held.second == guard.token; };
+    return std::cmp_greater_equal(std::ranges::count_if(claims_.of(session).held, has_token),
+                                  guard.locks_held);
+}
+
 void Locks::check(const std::string& name, const Entry& entry) const {
     std::size_t sharing = 0;
     const auto share = [&](LockMode mode, std::uint64_t limit) {

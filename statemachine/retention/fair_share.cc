@@ -46,7 +46,7 @@ const FairShare::Node::Children::value_type& FairShare::Node::heaviest_child() c
 }
 
 std::uint8_t FairShare::category_of(const Subject& subject) {
-    const bool has_slash = subject.name.find('/') != std::string_view::npos;
+    const bool has_slash = subject.name.contains('/');
     return static_cast<std::uint8_t>(2 * static_cast<int>(subject.kind) + (has_slash ? 1 : 0));
 }
 

@@ -76,7 +76,7 @@ void HistoryGaps::put(Step& step, const std::string& pattern, Revision through) 
             ++at;
             continue;
         }
-        step.rows.erase(gap_row(*at->second.gap), at->second.hash);
+        step.rows.erase(gap_row(*at->second.gap), at->second.measure);
         density_.remove({.name = at->first, .weight = 1});
         at = gaps_.erase(at);
     }
@@ -84,7 +84,7 @@ void HistoryGaps::put(Step& step, const std::string& pattern, Revision through) 
     if (is_new) density_.add({.name = at->first, .weight = 1});
     Stored& stored = at->second;
     stored.gap = std::make_shared<const HistoryGap>(HistoryGap{kind_, pattern, through});
-    stored.hash = step.rows.put(gap_row(*stored.gap), stored.gap, stored.hash);
+    stored.measure = step.rows.put(gap_row(*stored.gap), stored.gap, stored.measure);
 }
 
 void HistoryGaps::merge_densest(Step& step) {
@@ -98,9 +98,9 @@ void HistoryGaps::merge_densest(Step& step) {
     }
 }
 
-void HistoryGaps::load(Ptr<HistoryGap> gap, std::uint64_t hash) {
+void HistoryGaps::load(Ptr<HistoryGap> gap, RowMeasure measure) {
     const auto at = gaps_.try_emplace(gap->pattern).first;
-    at->second = {std::move(gap), hash};
+    at->second = {std::move(gap), measure};
     density_.add({.name = at->first, .weight = 1});
 }
 

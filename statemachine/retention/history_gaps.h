@@ -45,14 +45,14 @@ public:
     // The same for the subject's name, or for all names that start with it.
     Revision floor(const Subject& subject, bool is_prefix) const;
 
-    void load(Ptr<HistoryGap> gap, std::uint64_t hash);
+    void load(Ptr<HistoryGap> gap, RowMeasure measure);
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants(Revision overall_floor) const;
 
 private:
     struct Stored {
         Ptr<HistoryGap> gap{};
-        std::uint64_t hash{};
+        RowMeasure measure{};
     };
     // At most this many gaps are merged at once, unless they differ in their next byte.
     static constexpr std::uint64_t merged_at_once = 16;

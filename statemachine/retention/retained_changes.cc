@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -26,13 +25,6 @@ FairShare::Item item_of(const StoredChange& stored) {
 }
 
 }  // namespace
-
-const Ptr<KeyValue>& first_value(const Change& change) {
-    static const Ptr<KeyValue> none;
-    const auto* put =
-        change.events.empty() ? nullptr : std::get_if<KeyPutEvent>(&change.events.front().body);
-    return put != nullptr ? put->value : none;
-}
 
 RetainedChanges::RetainedChanges(const Limits& limits)
     : limits_(limits),
@@ -61,17 +53,18 @@ void RetainedChanges::trim(Step& step) {
         discard_from_heaviest(step);
 }
 
-void RetainedChanges::discard_if(Step& step, const std::function<bool(const Change&)>& matches) {
+bool RetainedChanges::discard_if(Step& step, const std::function<bool(const Change&)>& matches) {
     std::vector<Revision> revisions;
     for (const auto& [revision, stored] : changes_) {
         if (matches(*stored.change)) revisions.push_back(revision);
     }
     for (const Revision revision : revisions) discard(step, revision);
+    return !revisions.empty();
 }
 
 Ptr<Change> RetainedChanges::take(Step& step, Revision revision) {
     const auto at = changes_.find(revision);
-    step.rows.erase(history_row(revision), at->second.hash);
+    step.rows.erase(history_row(revision), at->second.measure);
     Ptr<Change> change = std::move(at->second.change);
     changes_.erase(at);
     return change;
@@ -90,17 +83,10 @@ void RetainedChanges::discard(Step& step, Revision revision) {
 void RetainedChanges::discard_from_heaviest(Step& step) {
     const auto [prefix, items] = share_.victims();
     share_.remove_together(items);
-    // These changes have long left the processor's cache. Each loop fetches one level of all of
-    // them.
-    std::vector<Ptr<Change>> taken;
-    for (const FairShare::Item& item : items)
-        prefetch_shared(taken.emplace_back(take(step, item.age)));
-    for (const auto& change : taken) prefetch(change->events.data(), sizeof(Event));
-    for (const auto& change : taken) prefetch_shared(first_value(*change));
-    for (const FairShare::Item& item : items) prefetch(item.name.data(), 1);
 
     std::map<std::uint8_t, GapSummary> summaries;
-    for (const auto& change : taken) {
+    for (const FairShare::Item& item : items) {
+        const Ptr<Change> change = take(step, item.age);
         for (const Event& event : change->events) {
             const Subject subject = subject_of(event.body);
             if (subject.name.starts_with(prefix)) {
@@ -125,6 +111,12 @@ std::vector<Ptr<Change>> RetainedChanges::since(Revision revision, std::size_t l
          ++at)
         found.push_back(at->second.change);
     return found;
+}
+
+void RetainedChanges::append_before(Revision revision, std::size_t limit,
+                                    std::vector<Ptr<Change>>& found) const {
+    auto at = changes_.lower_bound(revision);
+    while (at != changes_.begin() && found.size() < limit) found.push_back((--at)->second.change);
 }
 
 void RetainedChanges::append_rows(std::vector<Row>& rows) const {

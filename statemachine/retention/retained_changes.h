@@ -19,12 +19,9 @@ namespace gavel::statemachine {
 struct StoredChange {
     Revision revision{};
     Ptr<Change> change{};
-    std::uint64_t hash{};
+    RowMeasure measure{};
     std::uint64_t bytes{};  // This is its footprint().
 };
-
-// Returns the value that the first event of the change puts, or null.
-const Ptr<KeyValue>& first_value(const Change& change);
 
 // The older part of the watch history, from level 8 on. It takes the changes that leave the recent
 // part, and discards those of the heaviest prefix first. A watch can resume across it as long as no
@@ -37,16 +34,19 @@ public:
     void add(Step& step, StoredChange stored, Revision floor);
     // Enforces the limits. Every command ends with this.
     void trim(Step& step);
-    void discard_if(Step& step, const std::function<bool(const Change&)>& matches);
+    // Returns whether any change matched.
+    bool discard_if(Step& step, const std::function<bool(const Change&)>& matches);
 
     // Returns the revision above which no change of the subject, or of the names that start with
     // it, was discarded. Returns nothing if no change was ever added.
     std::optional<Revision> floor(const Subject& subject, bool is_prefix) const;
     // Returns up to `limit` changes above the revision, oldest first.
     std::vector<Ptr<Change>> since(Revision revision, std::size_t limit) const;
+    // Appends the changes below the revision, newest first, until `found` has `limit` of them.
+    void append_before(Revision revision, std::size_t limit, std::vector<Ptr<Change>>& found) const;
 
     void load(StoredChange stored);
-    void load(Ptr<HistoryGap> gap, std::uint64_t hash) { gaps_.load(std::move(gap), hash); }
+    void load(Ptr<HistoryGap> gap, RowMeasure measure) { gaps_.load(std::move(gap), measure); }
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants(Revision recent_floor) const;
 

@@ -7,6 +7,7 @@ constexpr std::size_t short_text_bytes_max = 32;
 }
 
 void Digest::add_content(std::string_view text) {
+    text_bytes_ += text.size();
     if (text.size() > short_text_bytes_max) {
         number(hash64(text));
     } else {

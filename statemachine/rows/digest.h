@@ -28,6 +28,7 @@ public:
     }
 
     std::uint64_t value() const { return hash64({buffer_.data(), used_}, folded_); }
+    std::uint64_t text_bytes() const { return text_bytes_; }
 
 private:
     [[gnu::always_inline]] char* room_for(std::size_t bytes) {
@@ -40,6 +41,7 @@ private:
 
     std::array<char, 256> buffer_;  // Only what is used is ever read.
     std::size_t used_{};
+    std::uint64_t text_bytes_{};
     std::uint64_t folded_{};  // Of the buffers filled before this one.
 };
 

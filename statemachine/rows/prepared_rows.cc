@@ -6,22 +6,20 @@
 namespace gavel::statemachine {
 
 void PreparedRows::add(Row row) {
-    const std::uint64_t hash = row_hash(row.key, row.value);
-    hash_ += hash;
-    others_.push_back({std::move(row), hash, keys_.size()});
+    const RowMeasure measure = measure_row(row.key, row.value);
+    sums_.add(row.key.table, measure);
+    others_.push_back({std::move(row), measure, keys_.size()});
 }
 
 void PreparedRows::add(const KeyView& key) {
-    hash_ += row_hash(key);
+    sums_.add(Table::keys, measure_row(key));
     keys_.emplace_back(PackedKey::create(key.key))->set(key, Bytes(key.value), labels_);
 }
 
 void PreparedRows::drain(const std::function<void(Row)>& row) && {
     std::move(*this).drain(
-        [&row](const PackedKey::Owned& key) {
-            row({key_row(key->name()), key->copy()});
-        },
-        [&row](Row other, std::uint64_t) { row(std::move(other)); });
+        [&row](const PackedKey::Owned& key) { row({key_row(key->name()), key->copy()}); },
+        [&row](Row other, RowMeasure) { row(std::move(other)); });
 }
 
 }  // namespace gavel::statemachine

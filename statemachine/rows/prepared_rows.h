@@ -8,6 +8,7 @@
 
 #include "statemachine/keys/key_view.h"
 #include "statemachine/keys/packed_key.h"
+#include "statemachine/rows/row_measure.h"
 #include "statemachine/state.h"
 
 namespace gavel::statemachine {
@@ -20,15 +21,15 @@ public:
     void add(const KeyView& key);  // This is faster than adding the key's row.
 
     std::size_t size() const { return keys_.size() + others_.size(); }
-    std::uint64_t hash() const { return hash_; }  // Returns the sum of the rows' hashes.
+    const RowSums& sums() const { return sums_; }
 
     // Moves the rows out in the order in which they were added. `key` receives a PackedKey::Owned
-    // for each view, and `other` receives each Row with its hash.
+    // for each view, and `other` receives each Row with its measure.
     void drain(const auto& key, const auto& other) && {
         std::size_t at = 0;
         for (Other& next : others_) {
             for (; at < next.keys_before; ++at) key(std::move(keys_[at]));
-            other(std::move(next.row), next.hash);
+            other(std::move(next.row), next.measure);
         }
         for (; at < keys_.size(); ++at) key(std::move(keys_[at]));
     }
@@ -38,14 +39,14 @@ public:
 private:
     struct Other {
         Row row{};
-        std::uint64_t hash{};
+        RowMeasure measure{};
         std::size_t keys_before{};
     };
 
     std::vector<PackedKey::Owned> keys_;
     std::vector<Other> others_;
     LabelCache labels_;
-    std::uint64_t hash_ = 0;
+    RowSums sums_{};
 };
 
 }  // namespace gavel::statemachine

@@ -26,14 +26,63 @@ void add_if_set(Digest& digest, std::uint64_t field, std::string_view text) {
     if (!text.empty()) digest.number(field).text(text);
 }
 
+// About what the table, its indexes and the timers of a leader take for a row.
+std::uint64_t index_bytes(Table table) {
+    switch (table) {
+        case Table::writes:
+            return 16;
+        case Table::keys:
+        case Table::requests:
+            return 40;
+        case Table::history:
+            return 64;
+        case Table::idempotency:
+        case Table::schemas:
+        case Table::quotas:
+        case Table::gaps:
+        case Table::delays:
+            return 192;
+        case Table::versions:
+            return 288;
+        case Table::sessions:
+        case Table::access:
+            return 384;
+        case Table::locks:
+        case Table::holders:
+        case Table::waiters:
+            break;
+    }
+    return 640;
+}
+
+template <class T>
+constexpr std::uint64_t shared_object_bytes = sizeof(T) + 16;
+
 // One `add` for each kind of row, outcome and event: the fields in the order of their declaration.
 struct Fields {
     Digest& digest;
+    std::uint64_t object_bytes = 0;  // The memory of the row apart from its texts.
+    std::uint64_t value_bytes = 0;
+
+    RowMeasure measure(Table table) const {
+        const std::uint64_t texts = digest.text_bytes();
+        // The allocator rounds sizes up by as much as a quarter.
+        const std::uint64_t memory = texts + texts / 4 + object_bytes + index_bytes(table);
+        return {.hash = digest.value(),
+                .memory = static_cast<std::uint32_t>(memory),
+                .text_bytes = static_cast<std::uint32_t>(texts - value_bytes)};
+    }
+
+    template <class T>
+    void add_size_of(const std::vector<T>& list) {
+        digest.number(list.size());
+        object_bytes += list.size() * sizeof(T);
+    }
 
     void add(std::monostate) {}
 
     void add(const Session& session) {
-        static_assert(fields_of<Session> == 13);
+        static_assert(fields_of<Session> == 14);
         digest.number(session.id).text(session.name).number(unsigned_of(session.ttl));
         digest.number(unsigned_of(session.lock_delay)).text(session.metadata);
         digest.number(unsigned_of(session.created_at)).number(session.ends_with_locks ? 1 : 0);
@@ -42,6 +91,7 @@ struct Fields {
         add_if_set(digest, 13, session.dismissed);
         add_if_set(digest, 14, session.dismissed_by);
         add_if_set(digest, 15, session.dismissed_for);
+        add_if_set(digest, 17, session.dismissed_identity);
         if (const auto& terms = session.consul) {
             static_assert(fields_of<ConsulTerms> == 5);
             digest.number(16).text(terms->node).number(terms->member);
@@ -108,6 +158,7 @@ struct Fields {
     }
     void add(const KeyView& value) {
         static_assert(fields_of<KeyView> == 14);
+        value_bytes += value.value.size();
         digest.text(value.key).text(value.value).text(value.content_type);
         digest.text(value.author).number(value.created).number(value.modified);
         digest.number(value.version).number(unsigned_of(value.modified_at));
@@ -147,7 +198,7 @@ struct Fields {
 
     void add(const KeyPutEvent& event) {
         static_assert(fields_of<KeyPutEvent> == 1);
-        add(*event.value);
+        add(event.value);
     }
     void add(const KeyDeletedEvent& event) {
         static_assert(fields_of<KeyDeletedEvent> == 2);
@@ -173,7 +224,7 @@ struct Fields {
         static_assert(fields_of<Event> == 6);
         static_assert(fields_of<Signature> == 3);
         digest.number(change.revision).number(unsigned_of(change.at));
-        digest.number(change.events.size());
+        add_size_of(change.events);
         for (const Event& event : change.events) {
             digest.number(event.revision).number(event.index).number(event.last ? 1 : 0);
             add(event.body);
@@ -221,6 +272,7 @@ struct Fields {
 
     void add(const Schema& schema) {
         static_assert(fields_of<Schema> == 5);
+        object_bytes += compiled_bytes_per_schema_byte * schema.text.size();
         digest.text(schema.prefix).text(schema.text).text(schema.author);
         digest.number(schema.revision).number(unsigned_of(schema.set_at));
     }
@@ -244,39 +296,44 @@ struct Fields {
 
     void add(const Policy& policy) {
         static_assert(fields_of<Policy> == 5);
-        static_assert(fields_of<Rule> == 4);
-        digest.text(policy.name).number(policy.rules.size());
+        static_assert(fields_of<Rule> == 5);
+        digest.text(policy.name);
+        add_size_of(policy.rules);
         for (const Rule& rule : policy.rules) {
             digest.number(ordinal(rule.realm)).text(rule.name).number(rule.verbs);
             add_if_set(digest, 4, rule.is_template ? 1 : 0);
+            add_if_set(digest, 5, rule.read_granted);
         }
         digest.number(policy.is_operator ? 1 : 0).number(policy.revision);
         if (policy.allowance != Allowance{}) add(policy.allowance);
     }
 
     void add(const Identity& identity) {
-        static_assert(fields_of<Identity> == 6);
+        static_assert(fields_of<Identity> == 7);
         digest.text(identity.name);
         for (const auto* names : {&identity.policies, &identity.certificates}) {
-            digest.number(names->size());
+            add_size_of(*names);
             for (const auto& name : *names) digest.text(name);
         }
         add(identity.allowance);
         digest.number(identity.id).number(identity.revision);
+        for (const Revision revision : identity.assigned) digest.number(revision);
     }
 
     void add(const Issuer& issuer) {
-        static_assert(fields_of<Issuer> == 7);
+        static_assert(fields_of<Issuer> == 9);
         static_assert(fields_of<ClaimRule> == 2);
         static_assert(fields_of<ClaimPattern> == 2);
         digest.text(issuer.name).text(issuer.issuer).text(issuer.audience).text(issuer.keys);
-        digest.number(issuer.rules.size());
+        add_size_of(issuer.rules);
         for (const ClaimRule& rule : issuer.rules) {
-            digest.number(rule.claims.size());
+            add_size_of(rule.claims);
             for (const auto& claim : rule.claims) digest.text(claim.claim).text(claim.pattern);
             digest.text(rule.identity);
         }
         digest.number(unsigned_of(issuer.token_ttl)).number(issuer.revision);
+        add_if_set(digest, 8, issuer.keys_url);
+        add_if_set(digest, 9, issuer.keys_ca);
     }
 
     void add(const AccessToken& token) {
@@ -313,7 +370,7 @@ struct Fields {
     void add(const ConsulTransacted& outcome) {
         static_assert(fields_of<ConsulTransacted> == 1);
         static_assert(fields_of<ConsulTransacted::Judged> == 2);
-        digest.number(outcome.operations.size());
+        add_size_of(outcome.operations);
         for (const auto& one : outcome.operations)
             digest.number(ordinal(one.verdict)).number(one.number);
     }
@@ -377,7 +434,8 @@ struct Fields {
     void add(const RequestTooOld&) { static_assert(fields_of<RequestTooOld> == 0); }
     void add(const MembersChanged& outcome) {
         static_assert(fields_of<MembersChanged> == 3);
-        digest.number(outcome.epoch).number(outcome.first_slot).number(outcome.added.size());
+        digest.number(outcome.epoch).number(outcome.first_slot);
+        add_size_of(outcome.added);
         for (const MemberNumber member : outcome.added) digest.number(member);
     }
     void add(const EpochMismatch& outcome) {
@@ -401,7 +459,7 @@ struct Fields {
         static_assert(fields_of<Transacted> == 3);
         static_assert(fields_of<Transacted::Result> == 2);
         digest.number(outcome.succeeded ? 1 : 0).number(outcome.failed);
-        digest.number(outcome.results.size());
+        add_size_of(outcome.results);
         for (const auto& result : outcome.results) {
             digest.number(ordinal(result.kind)).number(result.number);
         }
@@ -433,7 +491,8 @@ struct Fields {
     void add(const Deadlock& outcome) {
         static_assert(fields_of<Deadlock> == 2);
         static_assert(fields_of<Deadlock::Wait> == 2);
-        digest.number(outcome.length).number(outcome.cycle.size());
+        digest.number(outcome.length);
+        add_size_of(outcome.cycle);
         for (const auto& wait : outcome.cycle) digest.number(wait.session).text(wait.lock);
     }
     void add(const LockRefused& outcome) {
@@ -449,6 +508,7 @@ struct Fields {
 
     template <class T>
     void add(const Ptr<T>& value) {
+        object_bytes += shared_object_bytes<T>;
         add(*value);
     }
 
@@ -461,24 +521,26 @@ struct Fields {
 
 }  // namespace
 
-std::uint64_t row_hash(const RowKey& key, const RowValue& value) {
+RowMeasure measure_row(const RowKey& key, const RowValue& value) {
     static_assert(fields_of<RowKey> == 2);
     Digest digest;
     digest.number(ordinal(key.table)).text(key.key);
-    Fields{digest}.add(value);
-    return digest.value();
+    Fields fields{digest};
+    fields.add(value);
+    return fields.measure(key.table);
 }
 
-std::uint64_t row_hash(const KeyView& key) {
+RowMeasure measure_row(const KeyView& key) {
     Digest digest;
     digest.number(ordinal(Table::keys)).text(key.key);
     digest.number(boost::mp11::mp_find<RowValue, Ptr<KeyValue>>::value);
-    Fields{digest}.add(key);
-    return digest.value();
+    Fields fields{digest, shared_object_bytes<KeyValue>};
+    fields.add(key);
+    return fields.measure(Table::keys);
 }
 
 std::uint64_t state_hash(const Globals& globals) {
-    static_assert(fields_of<Globals> == 19);
+    static_assert(fields_of<Globals> == 23);
     static_assert(fields_of<RemovedMember> == 5);
     static_assert(fields_of<Epoch> == 3);
     static_assert(fields_of<Member> == 6);
@@ -512,6 +574,15 @@ std::uint64_t state_hash(const Globals& globals) {
     add_if_set(digest, 22, globals.sessions_changed);
     add_if_set(digest, 23, globals.clients_floor);
     add_if_set(digest, 24, unsigned_of(globals.clients_floor_at));
+    add_if_set(digest, 25, globals.inherited_fingerprint);
+    add_if_set(digest, 26, unsigned_of(globals.locks_paused_until));
+    static_assert(fields_of<LongestLeases> == 3);
+    add_if_set(digest, 27, unsigned_of(globals.longest_leases.current));
+    add_if_set(digest, 28, unsigned_of(globals.longest_leases.previous));
+    add_if_set(digest, 29, unsigned_of(globals.longest_leases.period_began));
+    static_assert(fields_of<MemberKey> == 3);
+    for (const MemberKey& key : globals.member_keys)
+        digest.number(30).number(key.member).text(key.sha256).number(key.is_removed ? 1 : 0);
     return digest.value();
 }
 

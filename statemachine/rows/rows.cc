@@ -37,6 +37,13 @@ std::uint64_t number_in(const RowKey& row) {
     return number;
 }
 
+std::uint64_t* part_for(Table table, StateMemory& memory) {
+    if (table == Table::versions) return &memory.key_history;
+    const bool is_of_a_session =
+        table == Table::sessions || table == Table::holders || table == Table::waiters;
+    return is_of_a_session ? &memory.sessions : nullptr;
+}
+
 bool has_lower_key(const Row* one, const Row* other) { return one->key < other->key; }
 
 // Stable. The rows of one table come in a few long runs, so most halves need no merging.
@@ -144,15 +151,38 @@ RowKey issuer_row(std::string_view name) { return {Table::access, std::string("j
 
 RowKey token_row(TokenId id) { return {Table::access, 't' + big_endian<8>(id)}; }
 
-std::uint64_t Rows::put(RowKey&& key, RowValue&& value, std::uint64_t replaced) {
-    const std::uint64_t hash = row_hash(key, value);
-    hash_ += hash - replaced;
-    changed_.emplace_back(std::move(key), std::move(value));
-    return hash;
+void RowSums::add(Table table, RowMeasure row) {
+    hash += row.hash;
+    memory.total += row.memory;
+    if (std::uint64_t* part = part_for(table, memory)) *part += row.memory;
 }
 
-void Rows::erase(RowKey&& key, std::uint64_t erased) {
-    hash_ -= erased;
+void RowSums::remove(Table table, RowMeasure row) {
+    hash -= row.hash;
+    memory.total -= row.memory;
+    if (std::uint64_t* part = part_for(table, memory)) *part -= row.memory;
+}
+
+void RowSums::add(const RowSums& rows) {
+    static_assert(fields_of<StateMemory> == 3);
+    hash += rows.hash;
+    memory.total += rows.memory.total;
+    memory.key_history += rows.memory.key_history;
+    memory.sessions += rows.memory.sessions;
+}
+
+RowMeasure Rows::put(RowKey&& key, RowValue&& value, RowMeasure replaced) {
+    const RowMeasure measure = measure_row(key, value);
+    sums_.remove(key.table, replaced);
+    sums_.add(key.table, measure);
+    changed_text_bytes_ += measure.text_bytes;
+    changed_.emplace_back(std::move(key), std::move(value));
+    return measure;
+}
+
+void Rows::erase(RowKey&& key, RowMeasure erased) {
+    sums_.remove(key.table, erased);
+    changed_text_bytes_ += key.key.size();
     changed_.emplace_back(std::move(key), std::monostate{});
 }
 
@@ -167,6 +197,7 @@ std::vector<Row> Rows::take_changed() {
         taken.push_back(std::move(*row));
     }
     changed_.clear();  // Its room serves the next command.
+    changed_text_bytes_ = 0;
     return taken;
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "statemachine/keys/key_view.h"
+#include "statemachine/rows/row_measure.h"
 #include "statemachine/state.h"
 
 namespace gavel::statemachine {
@@ -31,28 +32,33 @@ RowKey identity_row(std::string_view name);
 RowKey issuer_row(std::string_view name);
 RowKey token_row(TokenId id);
 
-// The rows that the running command changed, and the sum of the hashes of all rows there are.
+// The rows that the running command changed, and the sums of the hashes and of the memory of all
+// rows there are.
 //
-// The sum follows each change by one subtraction and one addition, so that a hash of the whole
-// state costs nothing extra. Whoever owns a table keeps each row's hash, or computes it again, and
-// gives it back when the row is replaced or erased.
+// The sums follow each change by one subtraction and one addition, so that a hash of the whole
+// state costs nothing extra. Whoever owns a table keeps each row's measure, or computes it again,
+// and gives it back when the row is replaced or erased.
 class Rows {
 public:
-    // Returns the hash of the new row. `replaced` is that of the old one; 0 when there was none.
-    std::uint64_t put(RowKey&& key, RowValue&& value, std::uint64_t replaced = 0);
-    void erase(RowKey&& key, std::uint64_t erased);
+    // Returns the measure of the new row. `replaced` is that of the old one, if there was one.
+    RowMeasure put(RowKey&& key, RowValue&& value, RowMeasure replaced = {});
+    void erase(RowKey&& key, RowMeasure erased);
 
-    // Rows that are there already enter the sum only.
-    void load(std::uint64_t hash) { hash_ += hash; }
+    // Rows that are there already enter the sums only.
+    void load(Table table, RowMeasure row) { sums_.add(table, row); }
+    void load(const RowSums& rows) { sums_.add(rows); }
 
     // What changed since the last take: each row once, with its final value, ordered by key.
     std::vector<Row> take_changed();
-    std::uint64_t hash() const { return hash_; }
+    std::uint64_t changed_text_bytes() const { return changed_text_bytes_; }
+    std::uint64_t hash() const { return sums_.hash; }
+    StateMemory memory() const { return sums_.memory; }
 
 private:
     std::vector<Row> changed_;
     std::vector<Row*> ordered_;  // Only within take_changed(); kept for its room.
-    std::uint64_t hash_{};
+    std::uint64_t changed_text_bytes_{};
+    RowSums sums_{};
 };
 
 }  // namespace gavel::statemachine

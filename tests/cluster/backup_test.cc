@@ -54,7 +54,8 @@ protected:
         peer_port = free_port();
         return {"--make-cluster", (cluster.folder() / folder).string(),
                 "--peer-address", "127.0.0.1:" + std::to_string(peer_port),
-                "--accept-loss",  id};
+                "--accept-loss",  id,
+                "--access",       "open"};
     }
     static std::uint64_t put(Client&& client, const std::string& key, const std::string& value) {
         return put(client, key, value);
@@ -142,6 +143,8 @@ TEST_F(ClusterBackup, MakesANewClusterWithTheKeysThatWereInItAndNoLiveToken) {
             409)
             << text;
     }
+    EXPECT_EQ(restored.call("PUT", "/v1/locks/other?ttl=10s").status, 409);
+    ASSERT_EQ(restored.call("DELETE", "/v1/lock-pause").status, 200);
     EXPECT_GT(acquire(restored, "other", open_session(restored)).value("token", std::uint64_t{0}),
               last_token);
     EXPECT_GT(put(restored, "app/new", "x"), late);

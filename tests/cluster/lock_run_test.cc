@@ -39,7 +39,7 @@ while test -e "$diary"; do note runs; sleep 0.01; done
     // `through` names members in the order in which gavel asks them.
     Process run(const std::string& who, const std::vector<std::size_t>& through,
                 const std::string& manners = "obeys", const std::string& ttl = "2s") {
-        std::vector<std::string> arguments{program("gavel")};
+        std::vector<std::string> arguments{program("gavel"), "--no-discover"};
         for (const std::size_t member : through) {
             arguments.push_back("--endpoint=http://127.0.0.1:" +
                                 std::to_string(cluster_.port(member)));

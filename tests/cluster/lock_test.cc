@@ -56,7 +56,14 @@ TEST(ClusterLock, MovesOnWhenItsHolderFreezesWithTheLeaderAndRefusesTheOldToken)
     const std::string waiter = open_session(at_other, "60s");
 
     cluster.signal(leader, SIGSTOP);
-    const Answer moved = acquire(at_other, waiter, "?wait=30s");
+    // The member fails the wait if the election takes more than 3 s.
+    Answer moved;
+    eventually([&] {
+        moved = at_other.call(
+            "PUT", "/v1/locks/deploy?wait=30s", acquire_body(waiter),
+            {{"Content-Type", "application/json"}, {"Idempotency-Key", "\"moves-on\""}}, 60s);
+        return moved.status != 503 && moved.status != 504;
+    });
     cluster.signal(leader, SIGCONT);
 
     ASSERT_EQ(moved.status, 201) << moved.body;

@@ -146,7 +146,8 @@ TEST(ClusterQuota, OfTheDisksIsKeptBeforeAnyMemberEnds) {
             EXPECT_TRUE(client.call("GET", "/v1/config?keys_only=true").ok());
         }
         const auto alarms = cluster.client(cluster.leader()).call("GET", "/v1/status").json();
-        EXPECT_THAT(alarms.at("alarms").dump(), testing::HasSubstr("room"));
+        EXPECT_THAT(alarms.at("active_alarms").dump(),
+                    testing::ContainsRegex("state-size-usage|member-storage-full"));
         filler.thin_out(round == 2 ? 50 : 100);
         EXPECT_TRUE(eventually([&] { return filler.put().ok(); })) << "there is room again";
     }

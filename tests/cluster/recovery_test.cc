@@ -104,7 +104,7 @@ TEST_F(ClusterRecovery, KeepsWhatTheSurvivorHeldAndGoesOnBeyondIt) {
                                     "--peer-address", phoenix.peer_address()};
     EXPECT_EQ(recover(making), 1);
     EXPECT_THAT(err, HasSubstr("--accept-loss " + old_cluster));
-    making.insert(making.end(), {"--accept-loss", old_cluster});
+    making.insert(making.end(), {"--accept-loss", old_cluster, "--access", "open"});
     ASSERT_EQ(recover(making), 0) << err;
 
     phoenix.start();
@@ -125,6 +125,8 @@ TEST_F(ClusterRecovery, KeepsWhatTheSurvivorHeldAndGoesOnBeyondIt) {
     EXPECT_EQ(fresh.call("PUT", "/v1/config/fenced", "x", {{"Gavel-Lock", "deploy;token=" + token}})
                   .status,
               409);
+    EXPECT_EQ(acquire(phoenix.client(), "other", open_session(fresh)).status, 409);
+    ASSERT_EQ(fresh.call("DELETE", "/v1/lock-pause").status, 200);
     EXPECT_EQ(acquire(phoenix.client(), "deploy", open_session(fresh)).status, 409);
     const auto next = acquire(phoenix.client(), "other", open_session(fresh));
     ASSERT_EQ(next.status, 201) << next.body;
@@ -158,7 +160,8 @@ TEST_F(ClusterRecovery, GrowsAgainAndTakesNoOldMemberBack) {
     const std::string old_cluster = json::parse(out)["recovery"]["cluster_id"];
     Gaveld phoenix{.folder = folder("phoenix")};
     ASSERT_EQ(recover({"--data-dir", survivor, "--make-cluster", phoenix.folder.string(),
-                       "--peer-address", phoenix.peer_address(), "--accept-loss", old_cluster}),
+                       "--peer-address", phoenix.peer_address(), "--accept-loss", old_cluster,
+                       "--access", "open"}),
               0)
         << err;
     phoenix.start();
@@ -207,7 +210,7 @@ TEST_F(ClusterRecovery, IsRefusedWhileAnOldMemberAnswers) {
 
     EXPECT_EQ(recover({"--data-dir", survivor, "--make-cluster", folder("phoenix").string(),
                        "--peer-address", "127.0.0.1:" + std::to_string(free_port()),
-                       "--accept-loss", old_cluster}),
+                       "--accept-loss", old_cluster, "--access", "open"}),
               1);
 
     EXPECT_THAT(err, HasSubstr("the old cluster may still be running"));

@@ -341,7 +341,8 @@ TEST(ClusterSharedLock, IsSharedByCommandsUnderGavelLockAndBrokenByAnOperator) {
         [&] { return client.call("GET", "/v1/locks/data").json().value("held", false); }));
     EXPECT_EQ(client.call("GET", "/v1/locks/data").json()["limit"], 2);
     Process broken = gavel({"locks", "break", "data", "--reason", "stuck"}, "break");
-    EXPECT_EQ(broken.wait(10s), 0) << contents(folder / "break.err");
+    // It waits for the holder, which learns of the request with its next keep-alive, within 5 s.
+    EXPECT_EQ(broken.wait(30s), 0) << contents(folder / "break.err");
 
     EXPECT_EQ(stuck.wait(15s), 122) << contents(folder / "stuck.err");
     EXPECT_EQ(client.call("GET", "/v1/locks/data").json()["last_release"]["comment"], "stuck");

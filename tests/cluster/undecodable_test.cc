@@ -67,9 +67,8 @@ TEST_F(ClusterUndecodable, IsSkippedOnceEveryMemberIsGivenItsSlot) {
         cluster.start(member);
     }
     ASSERT_TRUE(put(0, "after")) << "a majority goes on";
-    EXPECT_TRUE(eventually([&] {
-        return cluster.log(0).find("skipped: its command cannot be decoded") != std::string::npos;
-    }));
+    EXPECT_TRUE(eventually(
+        [&] { return cluster.log(0).contains("skipped: its command cannot be decoded"); }));
     cluster.start(2);
     EXPECT_EQ(cluster.wait(2, 20s), 65) << "nobody told it";
     cluster.set_options(2, {"--skip-slots=" + slot});

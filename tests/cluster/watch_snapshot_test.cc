@@ -63,17 +63,14 @@ TEST_F(ClusterWatchSnapshot, IsShownByTheCommandLine) {
     const auto output = cluster_.folder() / "watch";
     Process watching(
         {program("gavel"), "--endpoint=http://127.0.0.1:" + std::to_string(cluster_.port(leader_)),
-         "watch", "snap/", "--snapshot", "--exec", "/bin/sh", "-c",
+         "watch", "snap/", "--snapshot", "--per-event", "--exec", "/bin/sh", "-c",
          "cat >/dev/null; echo \"$GAVEL_SNAPSHOT $GAVEL_KEY\""},
         output);
     // Under a sanitizer, the CLI needs a second for each value.
     const auto limit = std::getenv("GAVEL_SANITIZED") != nullptr ? 150s : 30s;
     // The watch continues after the snapshot.
     EXPECT_TRUE(eventually(
-        [&] {
-            return contents(output.string() + ".out").find("false snap/0") != std::string::npos;
-        },
-        limit));
+        [&] { return contents(output.string() + ".out").contains("false snap/0"); }, limit));
     const std::string shown = contents(output.string() + ".out");
     for (std::size_t i = 0; i < keys_; ++i) {
         EXPECT_THAT(shown, testing::HasSubstr("true snap/" + std::to_string(i) + "\n"));

@@ -134,10 +134,12 @@ Told told_by(const std::map<std::string, std::string>& event) {
 // What follows `since`, of as many changes as are to come, or until nothing comes any more (well
 // before a bookmark would). Bookmarks are left out, and must not lie.
 std::vector<Told> told_after(Client client, const std::string& prefix, std::uint64_t since,
-                             std::size_t count, std::chrono::milliseconds quiet_limit = 10s) {
+                             std::size_t count, std::chrono::milliseconds quiet_limit = 10s,
+                             const std::string& parameters = "") {
     std::vector<Told> told;
     std::uint64_t covered = since;
-    const std::string target = "/v1/watch?prefix=" + prefix + "&since=" + std::to_string(since);
+    const std::string target =
+        "/v1/watch?prefix=" + prefix + "&since=" + std::to_string(since) + parameters;
     client.watch(
         target, {},
         [&](const auto& event) {
@@ -227,12 +229,14 @@ TEST(ClusterWatch, OnARevisionThatItsMemberHasYetToReachIsToldOfAllThatFollows) 
     for (int i = 0; i < 300; ++i) writer.put("app/" + std::to_string(i % 5));
     const auto expected = writer.after(since, "app/");
 
+    // After a freeze of 3 s, the member serves only stale watches until it hears from the leader.
+    const auto watch = [&] {
+        return told_after(cluster.client(lagging), "app/", since, 300, 10s, "&consistency=stale");
+    };
     std::vector<Told> asked_before, asked_after;
-    std::thread before(
-        [&] { asked_before = told_after(cluster.client(lagging), "app/", since, 300); });
+    std::thread before([&] { asked_before = watch(); });
     cluster.signal(lagging, SIGCONT);
-    std::thread after(
-        [&] { asked_after = told_after(cluster.client(lagging), "app/", since, 300); });
+    std::thread after([&] { asked_after = watch(); });
     before.join();
     after.join();
 
@@ -495,7 +499,7 @@ TEST(ClusterWatch, RunsACommandThatReadsTheEventOrDoesNot) {
     const std::string token = std::to_string(grant.value("token", 0UL));
     EXPECT_THAT(
         contents(output + ".out"),
-        testing::MatchesRegex("put,,,\n1000[0-9]{3}\nacquired,deploy," + token + "," +
+        testing::MatchesRegex("put,,,\n2333[0-9]{3}\nacquired,deploy," + token + "," +
                               grant.value("session", "") + "\n[0-9]+\ndelete,,,\n[0-9]+\n"));
 }
 

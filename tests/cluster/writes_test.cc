@@ -36,23 +36,23 @@ TEST(ClusterWrites, OfAHolderThatWasFrozenAreRefusedOnceItHasLostTheLock) {
     auto client = cluster.client(cluster.leader());
     Process holder =
         lock_and_run(cluster, "deploy",
-                     "setsid timeout 60 sh -c '\n"
-                     "gavel put --guard app/version first && touch ready\n"
-                     "while [ ! -e go ]; do sleep 0.05; done\n"
-                     "gavel put --guard app/version late 2>why; echo $? >code' & wait");
+                     "export -p >variables\n"
+                     "gavel put --guard app/version first && touch ready; exec sleep 60");
     const auto folder = cluster.folder();
     ASSERT_TRUE(eventually([&] { return std::filesystem::exists(folder / "ready"); }));
 
-    // Nothing keeps its session alive, and the writer has left the group that is killed.
     holder.freeze();
     const std::string other = open_session(client);
     const Answer got =
         client.call("PUT", "/v1/locks/deploy?wait=30s", acquire_body(other), json_body, 60s);
     ASSERT_EQ(got.status, 201) << got.body;
-    std::ofstream(folder / "go") << '\n';
 
-    ASSERT_TRUE(eventually([&] { return !contents(folder / "code").empty(); }));
-    EXPECT_EQ(contents(folder / "code"), "125\n");
+    // This writer is outside the holder's process tree, like work that it handed to another host.
+    Process writer({"/usr/bin/env", "-C", folder.string(), "/bin/sh", "-c",
+                    ". ./variables; gavel put --guard app/version late 2>why"},
+                   folder / "writer");
+
+    EXPECT_EQ(writer.wait(20s), 125);
     EXPECT_THAT(contents(folder / "why"), testing::HasSubstr("stale-token"));
     EXPECT_EQ(client.call("GET", "/v1/config/app/version").body, "first");
     holder.signal(SIGCONT);
@@ -171,7 +171,8 @@ private:
                 if (opened.status == 201) session = opened.json().at("id");
                 continue;
             }
-            if (prng.chance(40)) ask("DELETE", "/v1/locks/pair?force=true&reason=test", {});
+            if (prng.chance(40))
+                ask("DELETE", "/v1/locks/pair?force=true&ask_first=false&reason=test", {});
             const Answer got = ask("PUT", "/v1/locks/pair?wait=300ms", {{"session", session}});
             if (!got.ok()) continue;
             const std::uint64_t token = got.json().at("token");

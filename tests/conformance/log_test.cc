@@ -53,7 +53,8 @@ TEST(Log, S27_EqualCommandsLeaveEqualStatesOverCrashesAndReplay) {
     std::set<std::size_t> outcomes;
     // Which seed comes to the rarest outcomes changes with whatever is drawn.
     const auto lacks_some = [&] {
-        return outcomes.size() < std::variant_size_v<statemachine::Outcome>;
+        return commands.size() < std::variant_size_v<statemachine::Command> ||
+               outcomes.size() < std::variant_size_v<statemachine::Outcome>;
     };
     for (std::uint64_t seed = 1; seed <= 20 || (seed <= 200 && lacks_some()); ++seed) {
         Executors executors(statemachine::tight, 64);

@@ -4,6 +4,7 @@
 #include <fstream>
 
 #include "base/framed_file.h"
+#include "cli/commands/backup_directory.h"
 #include "daemon/node/backup.h"
 #include "persistence/log/journal.h"
 #include "proto/codec.h"
@@ -89,6 +90,8 @@ void load_backup(std::string_view input) {
     }
     persistence::write_file(scratch() / "backup", bytes);
     const auto backup = daemon::read_backup(scratch() / "backup");
+    const auto summary = cli::summarise_backup(scratch() / "backup");
+    demand(!backup || summary, "the CLI reads every backup that can be restored");
     if (backup && !backup->without_rules) {
         demand(backup->state.hash() == backup->hash, "a backup holds the state that it names");
     }

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "api/consul/ids.h"
+#include "api/consul/entries.h"
 #include "api/server/door.h"
 #include "api/server/request_parser.h"
 #include "base/utf8.h"
@@ -96,6 +96,7 @@ void send_requests(std::string_view input, bool speaks_consul) {
     std::vector<std::shared_ptr<api::testing::FakeCall>> calls;
     if (input.starts_with('\n')) input.remove_prefix(1);
     desk.speaks_consul = speaks_consul;
+    desk.gateway.refuses_what_the_level_lacks = true;
     if (speaks_consul) desk.gateway.raise_level();
     while (!input.empty() && calls.size() < 64) {
         const auto request = request_in({message_of(take_until(input, "\n--\n"))});
@@ -135,6 +136,15 @@ Inputs some_sequences() {
                      "GET /v1/locks?prefix=l", "DELETE /v1/locks/l?session=s1",
                      "POST /v1/sessions/s2/keepalive", "GET /v1/sessions",
                      "DELETE /v1/locks/l?force=true", "DELETE /v1/sessions/s1"}),
+        sequence_of(
+            {session, "PUT /v1/locks/l\nIf-Cluster: c1a2b3c4\n\n{\"session\":\"s1\"}",
+             "PUT /v1/config/e\nContent-Type: application/json\nKeep-Type: true\n\n1",
+             ("POST /v1/transactions\nKeep-Type: true, false\n\n"
+              R"({"then":[{"put":{"key":"e","value":"x"}},{"put":{"key":"f","value":1}}]})"),
+             "PUT /v1/config/e\nGavel-Lock: l;token=2\nIf-Locks-Held: 1\n\nv",
+             "GET /v1/watch?prefix=&wait=1s\nKnown-Endpoints: 0",
+             "DELETE /v1/sessions/s1?force=true&ask_first=false&reason=why",
+             "DELETE /v1/lock-pause"}),
         sequence_of(
             {"POST /v1/locks\n\n{\"wait\":\"1s\",\"locks\":[{\"name\":\"a\"},{\"name\":\"b\","
              "\"mode\":\"shared\",\"limit\":2}],\"ttl\":\"5s\",\"metadata\":{\"a\":1}}",

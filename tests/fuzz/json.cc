@@ -11,9 +11,8 @@
 #include "api/json/pattern.h"
 #include "base/utf8.h"
 #include "cli/common/json.h"
-#include "cli/files/saved_json.h"
+#include "cli/files/files.h"
 #include "tests/fuzz/target.h"
-#include "tls/text_encoding.h"
 
 namespace gavel::fuzz {
 namespace {
@@ -35,6 +34,8 @@ std::string canonical(const json& value) {
 // nlohmann/json is the reference. Unlike our parser, it accepts a byte-order mark and any depth.
 void compare_readers(std::string_view text) {
     const bool is_json = api::is_json(text);
+    const auto invalid = api::check_json(text);
+    demand(is_json ? !invalid : invalid && valid_utf8(invalid->why), "invalid JSON has a reason");
     const bool is_shallow = std::ranges::count(text, '[') + std::ranges::count(text, '{') <= 512;
     if (is_shallow && !text.starts_with("\xEF\xBB\xBF") && json::accept(text)) {
         demand(is_json, "what the library reads is JSON");
@@ -56,8 +57,6 @@ void compare_readers(std::string_view text) {
 }
 
 void read_json(std::string_view input) {
-    const auto saved = tls::as_utf8("\xFF\xFE" + std::string(input));
-    demand(!saved || valid_utf8(*saved), "what is read as UTF-16 is a text");
     const std::string_view from = take_until(input, zero);
     const std::string_view to = take_until(input, zero);
     compare_readers(from);

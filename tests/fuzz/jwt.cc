@@ -5,8 +5,7 @@
 
 #include <memory>
 
-#include "api/signin/claim_rules.h"
-#include "api/signin/issuer_document.h"
+#include "api/signin/issuer.h"
 #include "base/base64.h"
 #include "tests/fuzz/target.h"
 
@@ -18,11 +17,11 @@ void verify_unsigned_jwt(std::string_view input) {
     static_cast<void>(api::signin::parse_jwt(input));
     const std::string_view header = take_until(input, separator);
     const std::string_view claims = take_until(input, separator);
-    const auto issuer = api::parse_issuer("ci", input);
+    const auto issuer = api::signin::parse_issuer("ci", input);
     if (!issuer) return;
     api::JsonWriter written;
-    api::write_document(written, *issuer);
-    const auto again = api::parse_issuer("ci", written.take());
+    api::signin::write_document(written, *issuer);
+    const auto again = api::signin::parse_issuer("ci", written.take());
     demand(again && *again == *issuer, "an issuer that is read and written is read the same");
 
     const auto jwt = api::signin::parse_jwt(base64url(header) + '.' + base64url(claims) + '.' +
@@ -42,8 +41,9 @@ std::string jwt_input(const std::string& claims, const std::string& rule) {
     // This is the base point of Ed25519.
     const std::string key = base64url('\x58' + std::string(31, '\x66'));
     return std::string(R"({"alg":"EdDSA","kid":"k"})") + '\0' + claims + '\0' +
-           R"({"issuer":"i","audience":"a","token_ttl":"1m","rules":[)" + rule +
-           R"(],"keys":{"keys":[{"kty":"OKP","crv":"Ed25519","kid":"k","x":")" + key + R"("}]}})";
+           R"({"issuer":"i","audience":"a","keys_url":"https://[::1]:1/k?a","token_ttl":"1m","rules":[)" +
+           rule + R"(],"keys":{"keys":[{"kty":"OKP","crv":"Ed25519","kid":"k","x":")" + key +
+           R"("}]}})";
 }
 
 Inputs some_jwts() {

@@ -7,6 +7,7 @@
 #include "proto/codec.h"
 #include "tests/fuzz/samples.h"
 #include "tests/fuzz/target.h"
+#include "tests/support/frames.h"
 
 namespace gavel::fuzz {
 namespace {
@@ -147,7 +148,8 @@ void read_row(std::string_view input) {
         demand(row && key_view_of(*std::get<Key>(*row)) == *view, "a key reads alike in both ways");
     }
     const auto table = static_cast<statemachine::Table>(input.front());
-    decode_twice(input.substr(1), [table](auto bytes) { return proto::decode_row(table, bytes); });
+    decode_twice(input.substr(1),
+                 [table](const auto& bytes) { return proto::decode_row(table, bytes); });
 }
 
 Inputs some_rows() {

@@ -13,12 +13,15 @@
 #include "base/base64.h"
 #include "base/utf8.h"
 #include "cli/client/endpoint.h"
+#include "cli/command_failure.h"
 #include "cli/common/duration.h"
 #include "cli/common/rfc3339.h"
+#include "cli/init/init_commands.h"
 #include "core/membership/roster.h"
 #include "daemon/startup/bootstrap.h"
 #include "daemon/undecodable.h"
 #include "tests/fuzz/target.h"
+#include "tls/token.h"
 
 namespace gavel::fuzz {
 namespace {
@@ -38,16 +41,16 @@ void read_times(std::string_view text) {
 }
 
 void read_names(std::string_view text) {
-    if (const auto name = api::decode_key_name(text)) {
+    if (const auto name = api::decode_name(text, api::check_key_name)) {
         demand(!api::check_key_name(*name) && !api::check_key_prefix(*name), "a name is a prefix");
         demand(name->size() <= 2'048 && valid_utf8(*name), "a key name is a bounded text");
     }
-    if (const auto name = api::decode_lock_name(text)) {
+    if (const auto name = api::decode_name(text, api::check_lock_name)) {
         demand(!api::check_lock_name(*name) && !api::check_lock_prefix(*name),
                "a name is a prefix");
         demand(name->size() <= 400 && valid_utf8(*name), "a lock name is a short text");
     }
-    if (const auto prefix = api::decode_key_prefix(text)) {
+    if (const auto prefix = api::decode_name(text, api::check_prefix_in_path)) {
         demand(!api::check_key_prefix(*prefix), "a decoded prefix is one");
     }
     if (!api::check_content_type(text)) demand(!api::check_label(text), "a type is a label");
@@ -67,8 +70,8 @@ void read_numbers(std::string_view text) {
     if (const auto position = api::parse_position(text)) {
         demand(api::parse_position(to_string(*position)) == position, "a position survives");
     }
-    if (const auto tags = api::parse_entity_tags(text)) {
-        demand(tags->any == tags->tags.empty() && tags->tags.size() <= 128, "tags are bounded");
+    if (const auto tags = api::parse_if_none_match(text)) {
+        demand(tags->revisions.size() <= 128, "tags are bounded");
     }
     if (const auto bytes = decode_base64(text)) {
         demand(base64(*bytes) == text, "bytes have one spelling");
@@ -96,6 +99,16 @@ void read_lists(std::string_view text) {
     if (const auto members = daemon::parse_initial_cluster(text)) {
         const auto again = daemon::parse_initial_cluster(to_string(*members));
         demand(again && *again == *members && members->size() <= 7, "founders survive");
+    }
+    try {
+        const cli::PlannedMember member = cli::parse_planned_members({std::string(text)}).front();
+        const std::string entry = member.name + '=' + to_string(member.peer_address());
+        demand(daemon::parse_initial_cluster(entry).has_value(), "gaveld takes a planned member");
+    } catch (const cli::CommandFailure& failure) {
+        demand(!failure.message.empty(), "a refusal has a reason");
+    }
+    if (const auto digest = tls::parse_token_digest(text)) {
+        demand(to_string(*digest) == text, "a token's digest has one spelling");
     }
     if (const auto contacts = core::parse_contacts(text)) {
         const auto again = core::parse_contacts(core::contacts_text(*contacts));
@@ -128,6 +141,8 @@ Inputs some_words() {
             "YWJjZA==",
             "http://host.example:7400/",
             "n1=a.example:7500,n2=[::1]:7500",
+            "n1=[::1]:7400:7500",
+            "0123456789abcdef:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
             "1=a.example:7500,2=10.0.0.2:7500",
             "6248774461046,7",
             "[::1]:7500"};

@@ -74,13 +74,12 @@ def unit_of(name: str) -> str:
 
 
 def included_by(name: str, texts: Texts) -> set[str]:
-    """Returns the project's files that a C++ file includes, directly or not. A generated header is
-    represented by its schema."""
+    """Returns the project's files that a C++ file includes, directly or not."""
     found, unread = {name}, [name]
     while unread:
         including = unread.pop()
-        for written in re.findall(r'^\s*(?:#\s*include|import)\s*["<]([^">]+)', texts[including], re.M):
-            for path in written.replace('.pb.h', '.proto'), f'{os.path.dirname(including)}/{written}':
+        for written in re.findall(r'^\s*#\s*include\s*["<]([^">]+)', texts[including], re.M):
+            for path in written, f'{os.path.dirname(including)}/{written}':
                 if (path := os.path.normpath(path)) in texts and path not in found:
                     found.add(path)
                     unread.append(path)
@@ -92,7 +91,7 @@ def clang_tidy(options: list[str], files: list[str]) -> str:
         # The analyzer looks into the included sources only if the file has this name.
         unit = Path(folder, 'UnifiedSource.cc')
         unit.write_text(''.join(f'#include "{name}"\n' for name in files))
-        return findings_of('clang-tidy', '--quiet', '--config-file=.clang-tidy', '--header-filter=.*',
+        return findings_of('clang-tidy-22', '--quiet', '--config-file=.clang-tidy', '--header-filter=.*',
                            '--line-filter=' + json.dumps([{'name': name} for name in files]), str(unit),
                            *options)
 
@@ -104,18 +103,19 @@ def cpp_jobs(files: list[str], texts: Texts, build: Path, is_deep: bool) -> Iter
     for unit, group in sorted(grouped(files, unit_of).items(), key=lambda item: -len(item[1])):
         # The analyzer would spend minutes on the branches of GoogleTest's macros.
         checks = '' if is_deep and module_of(unit) != 'tests' else '-clang-analyzer-*'
-        options = [f'--checks={checks}', '--', '-std=c++20', f'-I{ROOT}', f'-isystem{build}/generated',
-                   *sorted(defines)]
+        options = [f'--checks={checks}', '--', '-std=c++23', f'-I{ROOT}', *sorted(defines)]
         # The analyzer follows calls into the other files of the unit.
         shared = {'.clang-tidy'}.union(*(included_by(name, texts) for name in group if not checks))
-        yield Job(f'{options} {version_of("clang-tidy")}', group, functools.partial(clang_tidy, options),
+        yield Job(f'{options} {version_of("clang-tidy-22")}', group, functools.partial(clang_tidy, options),
                   lambda name, shared=shared: shared | included_by(name, texts))
-    yield command_job(['clang-format', '--dry-run', '-Werror'], files, ['.clang-format'])
+    yield command_job(['clang-format-22', '--dry-run', '-Werror'], files,
+                      ['.clang-format', 'proto/.clang-format'])
 
 
 def tsc(files: list[str]) -> str:
     output = findings_of(f'{MODULES}/.bin/tsc', '--noEmit', '--allowJs', '--checkJs', '--strict',
-                         '--skipLibCheck', '--module', 'node16', '--typeRoots', f'{MODULES}/@types', *files)
+                         '--skipLibCheck', '--module', 'nodenext', '--typeRoots', f'{MODULES}/@types',
+                         '--types', 'node', *files)
     # tsc also checks the files that these import, which may be older ones.
     return '\n'.join(finding for finding in re.split(r'\n(?=\S)', output)
                      if not (place := re.match(r'(\S+)\(\d+,\d+\): ', finding)) or place[1] in files)

@@ -39,7 +39,7 @@ SessionId created_session(const Outcome& outcome) {
 
 Rule rule_for_identity(Rule rule, const std::string& identity) {
     constexpr std::string_view placeholder = "${identity}";
-    while (rule.is_template && rule.name.find(placeholder) != std::string::npos)
+    while (rule.is_template && rule.name.contains(placeholder))
         rule.name.replace(rule.name.find(placeholder), placeholder.size(), identity);
     return rule;
 }
@@ -179,8 +179,10 @@ struct AccessModel::Authoriser {
         const auto may = [&](Verbs one) {
             return actor.may(Realm::config, one, back.target, back.is_prefix);
         };
+        const bool is_recent = back.to >= access_model.history_floor_ &&
+                               access_model.machine_.globals().level < one_holder_level;
         return may(verb::read) && may(verb::write) && guards(back.guard) &&
-               (back.to >= access_model.history_floor_ || may(verb::history));
+               (is_recent || may(verb::history));
     }
     bool operator()(const SetQuota& one) const { return all_of(verb::quota, one.prefix); }
     bool operator()(const SetSchema& one) const { return all_of(verb::schema, one.prefix); }
@@ -234,6 +236,7 @@ struct AccessModel::Authoriser {
         });
     }
     bool operator()(const ErasePast&) const { return actor.is_operator; }
+    bool operator()(const ResumeLocks&) const { return actor.is_operator; }
     template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
                     EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses>
                   Own>
@@ -270,8 +273,7 @@ bool AccessModel::may_read(const Caller& caller, const std::string& key, Revisio
 bool AccessModel::may_keep_alive(const Caller& caller, SessionId session, Revision at) const {
     const auto actor = tables_at(at).actor(caller);
     const Principal& owner = owners_.at(session);
-    return actor &&
-           (actor->who == owner || (owner.first == "anonymous" && actor->may_have_sessions()));
+    return actor && (owner.first == "anonymous" ? actor->may_have_sessions() : actor->who == owner);
 }
 
 // ---- Updating the model -------------------------------------------------------------------------
@@ -357,7 +359,7 @@ void AccessModel::record_change(const Entry& entry, const AccessChanged& outcome
         expect(entry.caller.by == Caller::By::token, "only a presented token is rotated");
         record_rotation(*rotation, entry.caller.token);
     } else {
-        tables.tokens.erase(std::get<RemoveToken>(command.change).id);
+        record_revocation(std::get<RemoveToken>(command.change).id, outcome);
     }
     revoke_sign_ins_of_new_operators();
 }
@@ -416,6 +418,24 @@ void AccessModel::record_rotation(const RotateToken& change, TokenId presented) 
     tokens[presented] = {.made = old.made, .ends_at = ends_sooner ? old.ends_at : grace_ends};
     if (change.grace == 0) tokens.erase(presented);
     tokens[change.id] = successor;
+}
+
+// Unlike real IDs, the workload's few IDs are reused, include 0 and all look like one chain's. An
+// ID can therefore match several chains, and only the first of them is revoked.
+void AccessModel::record_revocation(TokenId id, const AccessChanged& outcome) {
+    auto& tokens = amend().tokens;
+    const auto successor = std::ranges::find_if(tokens, [&](const auto& token) {
+        const TokenId predecessor = token.second.replaces.value_or(0);
+        return predecessor != 0 && (token.first == id || predecessor == id || !tokens.contains(id));
+    });
+    if (successor != tokens.end() && machine_.globals().level >= one_holder_level) {
+        expect(successor->first == id || successor->first == outcome.token,
+               "a revocation names the successor that it has revoked");
+        const TokenId predecessor = successor->second.replaces.value_or(0);
+        tokens.erase(successor);
+        tokens.erase(predecessor);
+    }
+    tokens.erase(id);
 }
 
 void AccessModel::revoke_sign_ins_of_new_operators() {
@@ -488,9 +508,9 @@ void AccessModel::record_ownership(const Entry& entry, const Outcome& outcome) {
     reached_.count("newcomer admitted by an invitation");
 }
 
-// A change of access revokes sessions only if it asks for that, and only those of the identities
-// that it affects. The exception is a session without a TTL, which ends with its owner's last
-// credential.
+// A change of access revokes only the sessions of the identities that it affects, and below level 9
+// only if it asks for that. The exception is a session without a TTL, which ends with its owner's
+// last credential. From level 9 on, a holder is dismissed first.
 void AccessModel::check_sessions_ended(const ChangeAccess& command) {
     const Tables& before = tables_at(machine_.applied() - 1);
     const bool revokes_tokens = std::holds_alternative<RemoveToken>(command.change) ||
@@ -511,8 +531,20 @@ void AccessModel::check_sessions_ended(const ChangeAccess& command) {
         const bool is_orphaned = machine_.globals().level >= tenant_level &&
                                  without_ttl_.contains(id) &&
                                  !tables().has_credentials(owner.first);
-        if (machine_.session(id) != nullptr) {
-            expect(!command.now || (is && !loses_token), "who is thrown out keeps no session");
+        const bool asks_first = machine_.globals().level >= one_holder_level;
+        const bool holds = std::ranges::any_of(
+            held_, [id = id](const auto& held) { return held.first.second == id; });
+        const bool must_stay = asks_first && holds && !command.intervention.is_immediate;
+        const bool revokes = command.now || asks_first;
+        const auto session = machine_.session(id);
+        expect(session != nullptr || !must_stay, "a holder keeps its locks until it has stopped");
+        if (session != nullptr) {
+            const bool is_revoked = (revokes && !is) || (command.now && loses_token);
+            const bool may_stay = must_stay || (asks_first && session->consul);
+            expect(!is_revoked || (may_stay && session->dismissed != 0),
+                   "who is thrown out keeps no session");
+            if (session->dismissed == machine_.applied())
+                reached_.count("holder dismissed with its rights");
             expect(!is_orphaned, "a session without a TTL ends with its owner's credentials");
             continue;
         }
@@ -525,7 +557,7 @@ void AccessModel::check_sessions_ended(const ChangeAccess& command) {
                                  std::ranges::count(before.identities.at(owner.first).policies,
                                                     policy->policy.name) > 0);
         // A session that an acquire created ends with its wait.
-        expect(has_waited || (command.now && is_touched), "a change of access spares the others");
+        expect(has_waited || (revokes && is_touched), "a change of access spares the others");
         if (!has_waited) reached_.count("session ended with its rights");
     }
 }

@@ -85,6 +85,7 @@ private:
     void record_issuer(const std::string& name, const statemachine::Issuer* issuer);
     void record_sign_in(const statemachine::SignIn& change,
                         const statemachine::AccessChanged& outcome);
+    void record_revocation(statemachine::TokenId id, const statemachine::AccessChanged& outcome);
     void record_rotation(const statemachine::RotateToken& change, statemachine::TokenId presented);
     void revoke_sign_ins_of_new_operators();
     void expire_tokens();

@@ -42,6 +42,7 @@ void AccessWorkload::remove_owners_of_endless_sessions() {
 }
 
 void AccessWorkload::act(Member& member) {
+    if (member.core().machine().globals().level < access_level) return;
     const Caller at_socket{.by = Caller::By::socket};
     const auto& tables = *member.core().machine().access();
     if (!tables.is_on()) return submit(member, ChangeAccess{EnableAccess{}}, at_socket);
@@ -49,7 +50,9 @@ void AccessWorkload::act(Member& member) {
     tables_ = member.core().machine().access();
     if (has_tenant_level_ && prng_.chance(15)) return act_on_credentials(member);
     if (prng_.chance(tables.tokens.size() < 3 ? 70 : 15)) {
-        const ChangeAccess command = change();
+        ChangeAccess command = change();
+        if (member.core().machine().globals().level >= one_holder_level)
+            command.intervention.is_immediate = command.now && prng_.chance(50);
         return submit(member, command, prng_.chance(90) ? at_socket : random_caller());
     }
     if (prng_.chance(15)) return read(member, random_caller());

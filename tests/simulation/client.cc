@@ -304,8 +304,15 @@ void Client::keep_alive(SessionId id) {
     });
 }
 
+bool Client::is_dismissed(SessionId id) const {
+    const auto session = world_.observer().machine().session(id);
+    return session != nullptr && session->dismissed != 0;
+}
+
 // Told, or by its own clock, the client learns that its session has lapsed.
 void Client::lose_session(bool told) {
+    // In the worst case, a holder that is asked to stop works on for as long as its lease lasts.
+    if (told && is_dismissed(session_->id)) return;
     const Time now = world_.schedule().now();
     world_.trace().line(now, "client", number_, "loses", session_->id, session_->kept_until);
     expect(!told || now >= session_->kept_until, "a session lives for its full time");

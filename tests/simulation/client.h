@@ -108,6 +108,7 @@ private:
     void watch_lease(statemachine::SessionId id);
     void end_session();
     void lose_session(bool told);
+    bool is_dismissed(statemachine::SessionId id) const;
 
     // Locks.
     void act_on_lock();

@@ -125,10 +125,14 @@ void Client::on_acquired(SessionId session, const std::vector<Asked>& asked,
     const Time now = world_.schedule().now();
     const bool mine = session_ && session_->id == session;
     const auto* held = std::get_if<statemachine::LockHeld>(&executed.outcome);
+    // The model of the locks does not know that a live session can be turned away.
+    const bool is_turned_away =
+        is_dismissed(session) &&
+        std::holds_alternative<statemachine::SessionNotFound>(executed.outcome);
     for (const Asked& each : asked) {
         // Of several locks it tells which one was in the way, and nothing of the others.
         const bool told = held == nullptr || asked.size() == 1 || held->lock == each.lock;
-        if (told) {
+        if (told && !is_turned_away) {
             histories.answer(each.call, now, executed.outcome);
         } else {
             histories.forget(each.call);
@@ -186,10 +190,18 @@ void Client::on_released(LockHistories::Call call, SessionId session,
 // As an operator, from whoever holds it.
 void Client::take_away(const std::string& lock) {
     const ReleaseLock command{.name = lock, .force = true, .reason = "chaos"};
-    if (std::ranges::count(locks_with_session, lock) > 0) {
-        return submit(
-            {.command = command, .done = [](const core::Executed&) {}, .gave_up = [](bool) {}});
+    const auto submit_unrecorded = [this](const statemachine::Command& one) {
+        submit({.command = one, .done = [](const core::Executed&) {}, .gave_up = [](bool) {}});
+    };
+    const statemachine::Machine& state = world_.observer().machine();
+    const auto view = state.lock(lock);
+    if (state.globals().level >= statemachine::one_holder_level && view && !view->holders.empty() &&
+        prng_.chance(50)) {
+        // Its client must have stopped believing in all its locks before any of them passes on.
+        return submit_unrecorded(
+            ReleaseLock{.name = lock, .force = true, .reason = "chaos", .asks_first = true});
     }
+    if (std::ranges::count(locks_with_session, lock) > 0) return submit_unrecorded(command);
     const auto call = world_.histories().locks.take_away(number_, world_.schedule().now(), lock);
     submit({.command = command,
             .done =

@@ -21,7 +21,7 @@ constexpr Time consul_response_limit = 500 * millisecond;
 
 // In Consul any client may delete a held key. The clients leave these keys in place, so that a
 // holder can rely on them.
-bool is_lock_key(const std::string& key) { return key.find("/lock/") != std::string::npos; }
+bool is_lock_key(const std::string& key) { return key.contains("/lock/"); }
 
 }  // namespace
 

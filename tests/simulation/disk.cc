@@ -388,8 +388,7 @@ core::DiskObservation Disk::observe() const {
             .state_is_idle = state_is_idle(),
             .state_is_committing = !state_is_idle(),
             .state_waits_for_space = (state_busy_ && !has_space_for(Transaction::state)) ||
-                                     (installing_ && !has_space_for(Transaction::install)),
-            .state_reserve_fails = shortage_ == Shortage::full_for_state};
+                                     (installing_ && !has_space_for(Transaction::install))};
 }
 
 // ---- Trouble ------------------------------------------------------------------------------------

@@ -80,13 +80,10 @@ private:
     std::vector<bool> forgotten_;
 };
 
-// What clients asked of locks: those named l… are never shared, and have a model of their own.
+// What clients asked of locks. Those named l… are never shared.
 class LockHistories {
 public:
-    struct Call {
-        std::size_t index{};
-        bool may_be_shared{};
-    };
+    using Call = std::size_t;
 
     static bool may_be_shared(const std::string& lock) { return !lock.starts_with('l'); }
     // Those named s… are semaphores.
@@ -111,15 +108,9 @@ public:
     void check(Reached& reached) const;
 
 private:
-    using Lock = linearizability::Lock;
-    using SharedLock = linearizability::SharedLock;
+    using Lock = linearizability::SharedLock;
 
-    Call call(std::uint64_t client, Time now, const std::string& lock, const Lock::Input& alone,
-              const SharedLock::Input& shared);
-    void answer(Call call, Time now, const Lock::Output& alone, const SharedLock::Output& shared);
-
-    Log<Lock> alone_{};
-    Log<SharedLock> shared_{};
+    Log<Lock> log_{};
 };
 
 struct Histories {

@@ -17,6 +17,11 @@ void Levels::on_marked(paxos::MemberId member, statemachine::FormatLevel level) 
     marked_[member.number] = std::max(marked_[member.number], level);
 }
 
+// Such an upgrade needs only an ordinary quorum.
+bool Levels::is_automatic(statemachine::FormatLevel level) const {
+    return level == statemachine::oldest_served_level || settings_.old_percent == 0;
+}
+
 void Levels::before(const statemachine::Entry& entry, const Globals& globals) {
     for (const auto& epoch : globals.epochs) epochs_.try_emplace(epoch.number, epoch.members);
     const auto* raise_level = std::get_if<statemachine::RaiseLevel>(&entry.command);
@@ -34,6 +39,7 @@ void Levels::before(const statemachine::Entry& entry, const Globals& globals) {
         }
         return;
     }
+    if (is_automatic(raise_level->level)) return;
     for (const auto& member : epochs_.at(raise_level->epoch)) {
         expect(marked_[member.id] >= raise_level->level,
                "all members have marked before a rise is chosen");
@@ -50,13 +56,18 @@ void Levels::after(const statemachine::Applied& applied, const Globals& globals)
     if (std::exchange(level_, globals.level) != globals.level) {
         for (const auto& epoch : globals.epochs) {
             for (const auto& member : epoch.members) {
-                expect(marked_[member.id] >= level_, "the level rises when all have marked");
+                expect(is_automatic(level_) || marked_[member.id] >= level_,
+                       "the level rises when all have marked");
             }
         }
-        reached_.count(settings_.old_percent > 0 ? "level rose after an upgrade"
-                                                 : "level rose in a new cluster");
-        raised_at_ = schedule_.now();
-        elapsed_at_raise_ = globals.elapsed;
+        if (!is_automatic(level_)) {
+            reached_.count("level rose after an upgrade");
+        } else {
+            reached_.count(settings_.first_level_until != 0 ? "level rose after a replay of level 1"
+                                                            : "level rose in a new cluster");
+            raised_at_ = schedule_.now();
+            elapsed_at_raise_ = globals.elapsed;
+        }
     }
     if (level_ > statemachine::first_level) return check_clocks(globals);
     expect(std::abs(globals.time - epoch_ms) < day_ms, "no leap of a clock is logged at level 1");

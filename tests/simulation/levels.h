@@ -24,6 +24,7 @@ public:
     void after(const statemachine::Applied& applied, const statemachine::Globals& globals);
 
 private:
+    bool is_automatic(statemachine::FormatLevel level) const;
     void check_clocks(const statemachine::Globals& globals);
 
     const Settings& settings_;

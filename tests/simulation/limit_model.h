@@ -60,7 +60,7 @@ private:
     void check_refusal(const statemachine::Entry& entry, const statemachine::Outcome& outcome) {
         struct Limit {
             const char* name;
-            std::uint64_t Allowance::*value;
+            std::uint64_t Allowance::* value;
         };
         static const std::map<What, Limit> limits{
             {What::own_sessions, {"sessions", &Allowance::sessions}},

@@ -31,7 +31,7 @@ std::map<std::uint16_t, proto::Acquaintance> met_before(const Settings& settings
     return known;
 }
 
-// As daemon/node/log_replay.cc, in one slice and on one thread.
+// As replay_log() of the daemon, in one slice and on one thread.
 core::Replayed replay_log(const paxos::Durable& log, statemachine::Machine& machine,
                           statemachine::FormatLevel program) {
     std::vector<paxos::Value> values;
@@ -392,6 +392,9 @@ void Member::choose_program() {
                                                     : "member got the new program");
     }
     program_ = installed_;
+    // A start marks the directory before the member votes.
+    constexpr auto served = statemachine::oldest_served_level;
+    if (program_ >= served && disk_.directory().state_marked < served) mark(served);
 }
 
 void Member::mark(statemachine::FormatLevel level) {
@@ -624,8 +627,6 @@ void Member::receive(paxos::MemberId from, std::string bytes) {
     enter([this, from, bytes = std::move(bytes)](core::Core& core) {
         auto message = proto::decode_peer_message(bytes);
         expect(message.has_value(), "what a member encoded another can decode");
-        // As the sender's connection does.
-        if (proto::level_of(*message) > program_) return;
         if (policy_.drops(*message, observe(), core.replica().chosen_prefix()))
             return around_.reached.count("message dropped for the disk");
         around_.trace.line(around_.schedule.now(), id_.number, "receives from", from.number,
@@ -640,7 +641,7 @@ void Member::peer_died(paxos::MemberId peer) {
 }
 
 void Member::call(Ask ask, Answered answered) {
-    if (!core_) return answered(nullptr, nullptr);
+    if (!core_ || core_->awaits_upgrade()) return answered(nullptr, nullptr);
     const std::uint64_t ticket = ++last_ticket_;
     waiting_.emplace(ticket, std::move(answered));
     enter([ticket, ask = std::move(ask)](core::Core& core) { ask(core, ticket); }, true);
@@ -709,15 +710,17 @@ core::DiskObservation Member::observe() const {
 
 void Member::check_disk(const core::DiskObservation& seen) {
     // These follow the order of core::DiskState.
-    constexpr std::array states{"disk normal again",       "disk filling", "disk short of space",
-                                "disk full for the state", "disk full",    "disk lost a file"};
+    constexpr std::array states{"disk normal again", "disk filling", "disk short of space",
+                                "disk full", "disk lost a file"};
     const core::DiskTransition transition = policy_.tick(seen);
     if (transition.from != transition.to) {
         const char* state = states.at(static_cast<std::size_t>(transition.to));
         around_.trace.line(around_.schedule.now(), id_.number, state);
         around_.reached.count(state);
     }
-    if (core_ && (transition.became_full() || transition.fell_behind))
+    const bool became_full =
+        transition.to == core::DiskState::full && transition.from != transition.to;
+    if (core_ && (became_full || transition.fell_behind))
         expect(!is_ready(), "a member that cannot write or is left behind is not ready");
     if (transition.fell_behind) {
         around_.reached.count("member left behind by its disk");
@@ -736,7 +739,7 @@ bool Member::is_ready() const {
     core::Status status = core_->status();
     const auto wait = lifecycle_.wait({.can_write = !policy_.cannot_write(),
                                        .has_state = globals().leader_start != 0,
-                                       .awaits_first_upgrade = core_->awaits_first_upgrade()});
+                                       .awaits_upgrade = core_->awaits_upgrade()});
     lifecycle_.add_startup_to(status, wait, id_.number <= around_.settings.members);
     policy_.add_to(status, observe(), std::nullopt);
     lifecycle_.add_shutdown_to(status);
@@ -834,9 +837,7 @@ void Member::send(paxos::MemberId to, const proto::PeerMessage& message) {
         enter(
             [this, message](core::Core& core) { core.receive(id_, proto::PeerMessage(message)); });
     } else {
-        // An older program uses the older forms. The simulated receiver reads all of them.
-        around_.network.send(id_, to, proto::encode_for(program_, message),
-                             {run(), disk_.directory().writes});
+        around_.network.send(id_, to, proto::encode(message), {run(), disk_.directory().writes});
     }
 }
 

@@ -12,7 +12,7 @@ struct SingleMember {
     Reached reached{};
     Trace trace{false};
     Observer observer{(settings.members = 1, settings), schedule, reached, trace};
-    Network network{settings, schedule, reached, [](auto...) {}};
+    Network network{settings, schedule, reached, [](const auto&...) {}};
     Member member{{settings, schedule, network, observer, reached, trace},
                   {1},
                   5'001,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <variant>
 
 #include "base/hash.h"
 #include "core/membership/roster.h"
@@ -261,7 +262,10 @@ void Observer::tell(Revision slot, const statemachine::Entry& entry,
         "ReleaseLock",   "LeaveQueue",    "EndLockDelay", "PutKey",         "DeleteKey",
         "ChangeMembers", "PinMembers",    "AcquireLocks", "Transact",       "DeletePrefix",
         "RollBack",      "SetQuota",      "SetSchema",    "ExpireSessions", "RaiseLevel",
-        "ChangeAccess",  "NoteTokenUses", "ErasePast",    "ConsulTransact", "EndKeyDelays"};
+        "ChangeAccess",  "NoteTokenUses", "ErasePast",    "ConsulTransact", "EndKeyDelays",
+        "ResumeLocks"};
+    static_assert(commands.size() == std::variant_size_v<statemachine::Command>,
+                  "every command needs a name");
 
     trace_.line(schedule_.now(), "chosen", slot, commands.at(entry.command.index()), "of",
                 entry.request.member, entry.request.boot, entry.request.number, "outcome",

@@ -218,18 +218,12 @@ void set_levels(Settings& settings) {
     Prng prng(settings.seed ^ 0x6c65'7665'6cULL);
     if (prng.chance(50)) settings.leap_every = prng.between(200, 5'000) * millisecond;
     settings.one_clock_leaps = prng.chance(50);
-    // It takes up to a thousand slots each time.
-    if (prng.chance(10)) {
-        // Its empty commands would fill a narrow window and shut clients out. A real one is wider.
-        settings.state_limits.request_window = statemachine::Limits{}.request_window;
-    } else {
-        settings.core_limits.compared_within_ms = UINT64_MAX;
-    }
     if (!prng.chance(30)) return;
     settings.old_percent = prng.between(30, 100);
     settings.change_program_every = prng.between(200, 2'500) * millisecond;
     settings.upgrade_every = prng.between(500, 15'000) * millisecond;
     settings.stays_mixed = prng.chance(30);
+    if (prng.chance(50)) settings.first_level_until = settings.chaos * prng.between(10, 70) / 100;
 }
 
 // Duplicate requests, and tables of idempotency keys that fill up. These draws have their own

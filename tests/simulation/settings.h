@@ -71,8 +71,10 @@ struct Settings {
     bool clocks_drift{};
     std::uint64_t speeds_permille{};  // By up to so much monotonic clocks run too fast or slowly.
     bool founders_have_met{true};     // Before the run; else they meet first.
-    // Their programs. Without old ones the cluster rises when it is founded.
+    // So many members run the previous release. With none, the cluster starts at the newest level.
     std::uint64_t old_percent{};
+    // Until then all members run a program of level 1. They are then stopped and upgraded together.
+    Time first_level_until{};
     Time change_program_every{};
     Time upgrade_every{};  // An operator asks for the rise.
     bool stays_mixed{};    // When all is healed, unless a rise has begun.
@@ -101,7 +103,8 @@ struct Settings {
     std::uint64_t flaky_members{};   // A minority, whose disks may lose an entry while down.
     Time first_lost_after{};         // The first of these loses its directory; 0: it does not.
     Time spoil_every{};              // An entry of a member that runs.
-    // What a MiB costs, until all is healed; of execution a MiB of weight (core/requests/cost.h).
+    // What a MiB costs, until all is healed; of execution a MiB of weight
+    // (statemachine/rules/rules.h).
     Time send_mib{};
     Time write_mib{};
     Time execute_mib{};

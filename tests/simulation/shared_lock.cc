@@ -31,6 +31,7 @@ State seen_with(State state, std::uint64_t session, std::uint64_t token) {
     const auto hold = std::ranges::find(state.holders, session, &Hold::session);
     hold->token = token;
     hold->exact = true;
+    state.token = std::max(state.token, token);
     return state;
 }
 
@@ -110,9 +111,19 @@ std::optional<State> step_list(const State& state, const Output& output) {
     return next;
 }
 
-bool shared_can_release(const State& state, const Input& input) {
-    return holds(state, input.session) &&
-           (input.token == 0 || shared_token_can_be(*hold_of(state, input.session), input.token));
+// Returns the hold that a release names, whatever its token, or null.
+const Hold* named_hold(const State& state, const Input& release) {
+    if (release.session == 0) return state.holders.size() == 1 ? &state.holders.front() : nullptr;
+    return holds(state, release.session) ? &*hold_of(state, release.session) : nullptr;
+}
+
+// Returns nothing if the release finds no hold with its session and its token.
+std::optional<State> after_release(const State& state, const Input& release) {
+    const Hold* hold = named_hold(state, release);
+    if (hold == nullptr) return std::nullopt;
+    if (release.token == 0) return without(state, hold->session);
+    if (!shared_token_can_be(*hold, release.token)) return std::nullopt;
+    return without(seen_with(state, hold->session, release.token), hold->session);
 }
 
 std::optional<State> shared_step_release(const State& state, const Input& input,
@@ -120,15 +131,14 @@ std::optional<State> shared_step_release(const State& state, const Input& input,
     const bool gone = has_ended(state, input.session);
     switch (output.kind) {
         case Output::Kind::released:
-            if (!shared_can_release(state, input)) return std::nullopt;
-            return without(state, input.session);
+            return after_release(state, input);
         case Output::Kind::left_queue:
-            if (gone || holds(state, input.session)) return std::nullopt;
+            if (input.session == 0 || gone || holds(state, input.session)) return std::nullopt;
             return state;
         case Output::Kind::not_holder: {
-            const bool unsure = input.token != 0 && holds(state, input.session) &&
-                                !hold_of(state, input.session)->exact;
-            if (!unsure && shared_can_release(state, input)) return std::nullopt;
+            const Hold* hold = named_hold(state, input);
+            const bool unsure = input.token != 0 && hold != nullptr && !hold->exact;
+            if (!unsure && after_release(state, input)) return std::nullopt;
             return state;
         }
         default:
@@ -187,8 +197,7 @@ std::optional<State> SharedLock::step_unanswered(const State& state, const Input
                                 .exact = false,
                                 .alone = input.alone});
         case Input::Kind::release:
-            if (!shared_can_release(state, input)) break;
-            return without(state, input.session);
+            return after_release(state, input);
         case Input::Kind::take_away:
             return taken_away(state);
         case Input::Kind::inspect:
@@ -212,8 +221,12 @@ bool SharedLock::covers(const State& state, const State& other) const {
 }
 
 bool SharedLock::is_spent(const State& state, const Input& input) const {
-    return input.kind == Input::Kind::inspect ||
-           (input.session != 0 && has_ended(state, input.session));
+    if (input.kind == Input::Kind::inspect || has_ended(state, input.session)) return true;
+    // Only a release has a token. No later grant can have an old one.
+    const bool is_old = input.token != 0 && input.token < state.token;
+    return is_old && std::ranges::none_of(state.holders, [&](const Hold& hold) {
+               return shared_token_can_be(hold, input.token);
+           });
 }
 
 std::uint64_t SharedLock::hash(const State& state) const {

@@ -8,14 +8,17 @@
 
 namespace gavel::linearizability {
 
-// One lock that several may share: readers and writers, or under a limit a semaphore. As of Lock,
-// sessions are numbers other than 0, and one that may have lapsed is an unanswered `end`.
+// One lock with fencing tokens, which is held alone or shared: readers and writers, or under a
+// limit a semaphore. Sessions are numbers other than 0. A session that may have expired is an
+// unanswered `end` from the moment at which it may. A response that a session is gone is believed,
+// unless the session must hold the lock; from then on it is granted nothing.
 class SharedLock {
 public:
     struct Input {
         enum class Kind : std::uint8_t { acquire, release, take_away, inspect, end };
 
         Kind kind{Kind::inspect};
+        // 0 in a release by token alone, which is modelled only while there is at most one holder.
         std::uint64_t session{};
         std::uint64_t token{};  // Of a release; 0: by session alone.
         bool alone{};           // Of an acquire: not shared.

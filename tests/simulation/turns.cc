@@ -25,13 +25,14 @@ void Turns::check(const Entry& entry, const Applied& applied) {
     }
     for (const auto& ending : machine_.ending_sessions()) {
         ending_since_.try_emplace(ending.first, applied.revision);
+        if (ending.second->ending == ReleaseReason::session_ended) closed_.insert(ending.first);
     }
     // In the order in which one command does it: who has ended or gives up is out of the queues
     // before anything is handed on.
     leave(entry, applied, asked);
     lose_the_ended(entry.command);
     end_delay(entry, applied.outcome);
-    follow(applied, asked);
+    follow(entry.command, applied, asked);
     answer(applied, asked);
     check_nobody_is_kept_waiting();
     check_shown();
@@ -151,7 +152,7 @@ void Turns::dequeue(Revision place) {
 
 // ---- What events tell ---------------------------------------------------------------------------
 
-void Turns::follow(const Applied& applied, const Asked& asked) {
+void Turns::follow(const Command& command, const Applied& applied, const Asked& asked) {
     std::vector<Revision> granted;
     for (const auto& event : applied.events) {
         const auto* lock = std::get_if<LockEvent>(&event.body);
@@ -160,7 +161,7 @@ void Turns::follow(const Applied& applied, const Asked& asked) {
             granted.push_back(place_of(lock->lock, lock->session));
             grant(*lock, applied, asked);
         } else {
-            let_go(*lock, applied.revision);
+            let_go(*lock, command, applied.revision);
         }
     }
     for (const Revision place : granted) {
@@ -168,7 +169,7 @@ void Turns::follow(const Applied& applied, const Asked& asked) {
     }
 }
 
-void Turns::let_go(const LockEvent& event, Revision now) {
+void Turns::let_go(const LockEvent& event, const Command& command, Revision now) {
     Lock& lock = locks_[event.lock];
     if (event.change == Kind::delay_ended) {
         reached_.count("lock-delay ended by force");
@@ -180,11 +181,22 @@ void Turns::let_go(const LockEvent& event, Revision now) {
            "a lock is released by its holder");
     lock.holders.erase(held);
     let_go_[{event.lock, event.token, event.session}] = now;
-    if (event.change == Kind::broken) {
+    // Only an immediate release excuses a holder that still believes in its lock. The events of a
+    // dismissed session say "broken" however it ends.
+    const auto* release = std::get_if<ReleaseLock>(&command);
+    const bool is_immediate = release != nullptr && release->force;
+    if (is_immediate) {
         reached_.count("lock broken");
         broken_.insert({event.lock, event.token});
+    } else if (event.change == Kind::broken) {
+        reached_.count("lock passed on after its holder was asked to stop");
     }
-    if (event.change != Kind::expired) {
+    const bool is_revoked = std::holds_alternative<ChangeAccess>(command) ||
+                            std::holds_alternative<ExpireSessions>(command);
+    const bool has_expired =
+        event.change == Kind::expired ||
+        (event.change == Kind::broken && is_revoked && !closed_.contains(event.session));
+    if (!has_expired) {
         expired_.erase(event.lock);
         return;
     }

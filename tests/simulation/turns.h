@@ -71,8 +71,10 @@ private:
     void end_delay(const statemachine::Entry& entry, const statemachine::Outcome& outcome);
     void dequeue(statemachine::Revision place);
 
-    void follow(const statemachine::Applied& applied, const Asked& asked);
-    void let_go(const statemachine::LockEvent& event, statemachine::Revision now);
+    void follow(const statemachine::Command& command, const statemachine::Applied& applied,
+                const Asked& asked);
+    void let_go(const statemachine::LockEvent& event, const statemachine::Command& command,
+                statemachine::Revision now);
     void grant(const statemachine::LockEvent& event, const statemachine::Applied& applied,
                const Asked& asked);
     void grant_the_first(const statemachine::LockEvent& event, Lock& lock,
@@ -102,6 +104,7 @@ private:
     std::map<statemachine::SessionId, statemachine::DurationMs> lock_delays_;
     std::map<statemachine::SessionId, statemachine::Revision> ending_since_;
     std::set<std::pair<std::string, statemachine::Token>> broken_;
+    std::set<statemachine::SessionId> closed_;  // Ended by a client, and freed in portions.
     // When each grant ended.
     std::map<std::tuple<std::string, statemachine::Token, statemachine::SessionId>,
              statemachine::Revision>

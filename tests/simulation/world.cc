@@ -362,7 +362,7 @@ void World::reconfigure() {
 
 void World::propose(Member& at, const statemachine::ChangeMembers& change) {
     undecided_.insert(change.based_on);
-    // As the API does it: only from level 2 on can a command say what a newcomer knows.
+    // A command of level 1 cannot say what a joining member supports.
     statemachine::ChangeMembers asked = change;
     for (auto& one : asked.changes) {
         auto* add = std::get_if<statemachine::AddMember>(&one);
@@ -400,9 +400,7 @@ void World::admit(MemberId id, std::uint64_t registered, Time after) {
         surroundings(), id, registered != 0 ? registered : Settings::incarnation_of(id.number),
         initial_addresses_of(id)));
     members_.back()->mark(observer_.machine().globals().level);
-    if (!healed_ && upgrades_.chance(settings_.old_percent / 2)) {
-        members_.back()->install(statemachine::first_level);
-    }
+    if (!healed_) members_.back()->install(draw_program(settings_.old_percent / 2));
     schedule_.after(after, [one = members_.back().get()] {
         if (!one->is_up()) one->start();
     });

@@ -83,6 +83,8 @@ private:
     void ask_for_a_hand_over();
     void spoil_an_entry();
     void begin_upgrades();
+    statemachine::FormatLevel draw_program(std::uint64_t old_percent);
+    void replace_all_programs();
     void change_a_program();
     void request_finalisation();
     void leap_a_clock();
@@ -138,6 +140,7 @@ private:
     std::map<std::string, statemachine::Token> tokens_;
     std::uint64_t newcomers_ = 0;
     bool healed_ = false;
+    bool runs_first_level_ = settings_.first_level_until != 0;
 
     struct Copied {
         paxos::MemberId member{};

@@ -3,32 +3,54 @@
 
 #include <algorithm>
 
-#include "core/membership/upgrade_plan.h"
+#include "core/membership/format_upgrade.h"
 #include "tests/simulation/world.h"
 
 namespace gavel::simulation {
 
 using statemachine::first_level;
 using statemachine::newest_level;
+using statemachine::oldest_served_level;
 
 void World::begin_upgrades() {
     for (auto& member : members_) {
-        if (upgrades_.chance(settings_.old_percent)) member->install(first_level);
+        member->install(draw_program(settings_.old_percent));
         // The bootstrap, which is not simulated, marks the directories of a new cluster.
         if (settings_.old_percent == 0) member->mark(newest_level);
     }
+    if (runs_first_level_)
+        schedule_.after(settings_.first_level_until, [this] { replace_all_programs(); });
     every(settings_.change_program_every, [this] { change_a_program(); });
     every(settings_.upgrade_every, [this] { request_finalisation(); });
     every(settings_.leap_every, [this] { leap_a_clock(); });
     every(settings_.move_every, [this] { record_an_address(); });
 }
 
+statemachine::FormatLevel World::draw_program(std::uint64_t old_percent) {
+    if (runs_first_level_) return first_level;
+    return upgrades_.chance(old_percent) ? oldest_served_level : newest_level;
+}
+
+// The members are killed, so their logs have unequal tails. Some of them return only much later.
+void World::replace_all_programs() {
+    runs_first_level_ = false;
+    reached_.count("all programs of level 1 replaced");
+    for (auto& one : members_) {
+        one->install(draw_program(settings_.old_percent));
+        if (!one->runs()) continue;
+        one->crash();
+        const Time down_for = upgrades_.chance(20) ? 5 * second : 300 * millisecond;
+        schedule_.after(1 + upgrades_.below(down_for), [this, &one = *one] { restart(one); });
+    }
+}
+
 // Most changes are upgrades. A rollback is tried at any time, even after finalisation.
 void World::change_a_program() {
+    if (runs_first_level_) return;
     Member& one = member(upgrades_.next());
     const bool goes_back = one.program() == newest_level;
     if (goes_back && !upgrades_.chance(15)) return;
-    one.install(goes_back ? first_level : newest_level);
+    one.install(goes_back ? oldest_served_level : newest_level);
     if (!one.runs()) return;
     one.crash();
     schedule_.after(upgrades_.between(1, 300) * millisecond, [this, &one] { restart(one); });
@@ -38,7 +60,8 @@ void World::change_a_program() {
 // some upgrades ignore the check.
 void World::request_finalisation() {
     Member& at = member(upgrades_.next());
-    if (!at.is_up() || at.program() < newest_level || at.globals().level == newest_level) return;
+    if (!at.is_up() || at.program() < newest_level || at.globals().level != oldest_served_level)
+        return;
     const bool is_clear =
         core::obstacles_to_upgrade(at.core().status(), std::chrono::seconds(2)).empty();
     if (!is_clear && !upgrades_.chance(20)) return;
@@ -80,8 +103,8 @@ void World::record_an_address() {
 // Removed members keep their old version, so the removal notice must be one that it understands.
 void World::finish_the_upgrade() {
     const bool has_begun = std::ranges::any_of(members_, [](const auto& one) {
-        return one->directory().state_marked > first_level ||
-               (one->is_up() && one->core().mark_wanted() > first_level);
+        return one->directory().state_marked > oldest_served_level ||
+               (one->is_up() && one->core().mark_wanted() > oldest_served_level);
     });
     if (settings_.stays_mixed && !has_begun) return reached_.count("cluster stayed mixed");
     for (auto& one : members_) {
@@ -91,8 +114,8 @@ void World::finish_the_upgrade() {
         one->crash();
         one->start();
     }
-    if (observer_.machine().globals().level == first_level)
-        member(upgrades_.next()).begin_upgrade();
+    Member& at = member(upgrades_.next());
+    if (at.is_up() && at.globals().level == oldest_served_level) at.begin_upgrade();
 }
 
 bool World::is_finalisation_pending() const {

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "statemachine/deduplication/sequenced_key.h"
+#include "statemachine/deduplication/client_sequences.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {

@@ -98,7 +98,7 @@ NO_CITATIONS = {'sysexits.h', 'OUT.cc'}  # These are a header of the C library a
 
 
 def prose_of(name: str, text: str) -> str:
-    if name.endswith(('.cc', '.h', '.proto', '.mjs')):
+    if name.endswith(('.cc', '.h', '.mjs')):
         text = ' '.join(re.findall(r'(?:^|\s)// ?(.*)', text))
     elif not name.endswith(('.md', '.yaml')):
         text = ' '.join(re.findall(r'(?:^|\s)# (.*)', text) + re.findall(r'"""(.*?)"""', text, re.S))
@@ -110,7 +110,7 @@ def citations(texts: Texts) -> Iterator[str]:
     suffixes = {name.split('/', depth)[-1] for name in texts for depth in range(name.count('/') + 1)}
     for name, text in texts.items():
         prose = prose_of(name, text)
-        for cited in re.findall(r'(?<![\w*/.<-])(?:\.\./)*(\w[\w/-]*\.(?:md|cc|h|proto|py|mjs))\b', prose):
+        for cited in re.findall(r'(?<![\w*/.<-])(?:\.\./)*(\w[\w/-]*\.(?:md|cc|h|py|mjs))\b', prose):
             if cited not in suffixes and cited not in NO_CITATIONS:
                 yield f'{name}: cites {cited}, which is not there'
         for page, section in re.findall(r'\((docs/[\w-]+\.md), "?([\w ]+)"?\)', prose):
@@ -145,9 +145,7 @@ def private_names(texts: Texts) -> Iterator[str]:
             first.update({(*space, public): name for public in declared(text)})
             continue
         code = ''.join(PRIVATE.findall(text))
-        # The codecs overload these by the type of the message.
-        overloaded = {'put', 'put_into', 'take'} if module_of(name) == 'proto' else set()
-        for private in sorted(declared(code) - overloaded):
+        for private in sorted(declared(code)):
             other = first.setdefault((*space, private), name)
             # A file may overload a public function that it defines itself.
             if other != name and private not in declared(PRIVATE.sub('', text)):
@@ -156,20 +154,15 @@ def private_names(texts: Texts) -> Iterator[str]:
 
 ROWS = ['statemachine/types.h', 'statemachine/state.h', 'statemachine/outcomes.h',
         'statemachine/access/records.h']
-MESSAGES = ['statemachine/commands.h', 'statemachine/access/changes.h', 'paxos/messages.h',
-            'proto/peer_message.h']
-NEVER_ENCODED = {'Row', 'Envelope', 'Refusal'}
+NEVER_HASHED = {'Row'}
 
 
 def counted_fields(texts: Texts) -> Iterator[str]:
-    """The hash, the encoder and the decoder each count the fields of a struct (base/exhaustive.h)."""
-    codecs = ''.join(text for name, text in texts.items() if module_of(name) == 'proto')
-    for header in ROWS + MESSAGES:
-        for struct in sorted(set(re.findall(r'^ *struct (\w+) \{', texts[header], re.M)) - NEVER_ENCODED):
+    """The hash counts the fields of each struct (base/exhaustive.h). The codec does that by itself."""
+    for header in ROWS:
+        for struct in sorted(set(re.findall(r'^ *struct (\w+) \{', texts[header], re.M)) - NEVER_HASHED):
             count = re.compile(rf'static_assert\(fields_of<[\w:]*\b{struct}> ==')
-            if len(count.findall(codecs)) < 2:
-                yield f'{header}: encoder and decoder do not both count the fields of {struct}'
-            if header in ROWS and not count.search(texts['statemachine/rows/row_hash.cc']):
+            if not count.search(texts['statemachine/rows/row_hash.cc']):
                 yield f'{header}: the hash does not count the fields of {struct}'
 
 
@@ -182,5 +175,23 @@ def kept_header_fields(texts: Texts) -> Iterator[str]:
                 yield f'{name}: the parser does not keep the field {field}'
 
 
+# Each pattern finds hand-written plumbing, and comes with what to use instead.
+PLUMBING = {
+    r'(?i)\\xff\\xfe|\\xfe\\xff|utf-?16-?[lb]e|unicode/utf16': 'UTF-8 only, as in as_utf8()',
+    r'\b(gmtime(_r)?|str[fp]time|year_month_day|hh_mm_ss)\b': 'format_utc() or parse_utc()',
+    r'0123456789\+/"|\bEVP_(En|De)codeBlock\b': 'base/base64.h',
+    r'"-----(BEGIN|END) ': 'the PEM functions of a library',
+}
+
+
+def plumbing(texts: Texts) -> Iterator[str]:
+    """The product does not detect encodings, and leaves calendars, Base64 and PEM to libraries."""
+    libraries = [(name, text) for name, text in texts.items() if module_of(name) == 'clients']
+    for name, text in [*sources(texts), *libraries]:
+        for pattern, replacement in PLUMBING.items():
+            if found := re.search(pattern, text):
+                yield f'{name}: has {found[0]}; use {replacement}'
+
+
 RULES = [includes, cycles, linked_modules, purity, citations, private_names, counted_fields,
-         kept_header_fields]
+         kept_header_fields, plumbing]

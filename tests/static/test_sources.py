@@ -22,7 +22,7 @@ def test_every_mutation_still_applies():
 @pytest.mark.full
 def test_code_that_forgets_a_new_field_does_not_compile(run):
     compiler = re.search(r'^CMAKE_CXX_COMPILER:\w+=(.*)', (run.build / 'CMakeCache.txt').read_text(), re.M)[1]
-    check('tests/static/forgetting', compiler, run.build)
+    check('tests/static/forgetting', compiler)
 
 
 def test_a_sanitizer_report_fails_the_run():

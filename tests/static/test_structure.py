@@ -7,7 +7,7 @@ VIOLATIONS = [
     ('core/core.h', '#include "daemon/logging/log.h"', 'may not include daemon/logging/log.h'),
     ('cli/app.cc', '#include <api/http.h>', 'may not include api/http.h'),
     ('api/new/new.h', '', 'does not show its folder'),
-    ('tls/context.cc', '#include "tls/keyring.h"', 'is part of a cycle'),
+    ('tls/certificate.cc', '#include "tls/keyring.h"', 'is part of a cycle'),
     ('clients/python/gavel/context.py', 'from .session import Session', 'is part of a cycle'),
     ('clients/javascript/src/errors.js', "import {PATIENCE} from './members.js';", 'is part of a cycle'),
     ('tests/fuzz/CMakeLists.txt', 'add_library(x ${CMAKE_SOURCE_DIR}/cli/app.cc)', 'compiles cli/app.cc'),
@@ -20,8 +20,9 @@ VIOLATIONS = [
     ('cli/lock/lease.h', '// So (pitfall 3).', 'cites pitfall 3'),
     ('base/hash.cc', 'namespace {\nint hex(int);\n}  // namespace', 'hex is a name of base/hex.h'),
     ('statemachine/state.h', 'struct New {};', 'the hash does not count the fields of New'),
-    ('statemachine/commands.h', 'struct Newer {};', 'do not both count the fields of Newer'),
     ('api/router.cc', 'request.header("cookie");', 'does not keep the field cookie'),
+    ('api/durations.cc', 'std::chrono::year_month_day date;', 'use format_utc()'),
+    ('clients/go/pem.go', 'import "unicode/utf16"', 'use UTF-8 only'),
 ]
 
 

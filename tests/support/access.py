@@ -12,9 +12,10 @@ from support.asking import Answer, ask, await_that
 from support.cluster import Cluster
 from support.levels import NEWEST
 from support.member import Member
+from support.user_environment import without_empty
 
-ALL_KEYS = {'config': '', 'allow': ['read', 'write']}
-ALL_LOCKS = {'locks': '', 'allow': ['read', 'acquire']}
+ALL_KEYS = {'config': '*', 'allow': ['read', 'write']}
+ALL_LOCKS = {'locks': '*', 'allow': ['read', 'acquire']}
 
 
 def socket_of(member: Member) -> Path:
@@ -114,14 +115,19 @@ class AccessCluster(Cluster):
         self.root.call('POST', 'access/enable')
 
     def restrict_anonymous(self) -> None:
-        self.root.call('PUT', 'access/identities/anonymous', {})
+        self.root.call('PUT', 'access/identities/anonymous', {'policies': []})
 
     def deny_by_default(self) -> None:
         self.enable_access()
         self.restrict_anonymous()
 
     def allow(self, name: str, *rules: object, is_operator: bool = False) -> None:
-        self.root.call('PUT', f'access/policies/{name}', {'rules': rules, 'operator': is_operator})
+        # Below format level 9, a member may know only the empty name for "all names".
+        if self.status(self.members[0])['format_level'] < 9:
+            rules = json.loads(json.dumps(rules).replace('"*"', '""'))
+        target = f'access/policies/{name}'
+        creation = {} if rules or self.root.ask('GET', target).ok else {'If_None_Match': '*'}
+        self.root.call('PUT', target, {'rules': rules, 'operator': is_operator}, **creation)
 
     def token_for(self, name: str, **more: str) -> Caller:
         made = self.root.call('POST', 'access/tokens', {'identity': name, **more})
@@ -147,6 +153,6 @@ class AccessCluster(Cluster):
         line = line.replace('sudo ', f'--endpoint unix:{socket_of(self.members[0])} ')
         ran = subprocess.run([self.run.programs / 'gavel', *line.split()], text=True, input=typed,
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, cwd=self.folder,
-                             env={**self.environment(), **variables}, timeout=120)
+                             env=without_empty({**self.environment(), **variables}), timeout=120)
         assert ran.returncode == code, f'gavel {line} ended with {ran.returncode}: {ran.stdout}'
         return ran.stdout

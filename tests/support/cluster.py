@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from support.asking import Answer, await_that
-from support.levels import LAST_LEVEL_IN_TABLES, gaveld_of
+from support.levels import gaveld_of
 from support.member import Member
 from support.ports import release_ports
 from support.run import Run
@@ -100,16 +100,11 @@ class Cluster:
             if is_new and self.volume_mib and member.gaveld == self.run.programs / 'gaveld':
                 await_that('it has reserved disk space', member.has_reserve)
 
-    def start_in_tables(self) -> None:
-        """Bootstraps with an older binary, so that this build keeps the state in LMDB until an upgrade."""
-        for member in self.members:
-            member.gaveld = gaveld_of(LAST_LEVEL_IN_TABLES)
+    def start_idle(self) -> None:
+        """Also waits for a new leader's own commands: its start, the upgrade, and its directory's record."""
         self.start()
-        self.write('founded')
-        self.stop()
-        for member in self.members:
-            member.gaveld = self.run.programs / 'gaveld'
-        self.start()
+        # The first revision is a multiple of 1,000.
+        await_that('it is idle', lambda: self.members[0].status()['applied'] % 1000 >= 3)
 
     def leader(self) -> Member:
         found: list[Member] = []
@@ -135,7 +130,9 @@ class Cluster:
     def put(self, key: str, size: int = 16, through: Member | None = None) -> Answer:
         """Writes a random value and records the outcome. Only one thread at a time may write a key."""
         value = os.urandom(8).hex().encode().ljust(size, b'.')
-        answer = (through or self.members[0]).ask('PUT', f'/v1/config/{key}', value)
+        # Without a type, a key that holds JSON would refuse the value.
+        answer = (through or self.members[0]).ask('PUT', f'/v1/config/{key}', value,
+                                                  {'Content-Type': 'application/octet-stream'})
         if answer.ok:
             self.written[key] = value
             self.revisions[value[:16]] = answer.json()['revision']
@@ -189,7 +186,7 @@ class Cluster:
         if into:
             cluster = self.recover(directories)[1]['directories'][0]['cluster_id']
             command += [f'--make-cluster={into.directory}', f'--peer-address=127.0.0.1:{into.peer_port}',
-                        f'--name={into.name}', f'--accept-loss={cluster}']
+                        f'--name={into.name}', f'--accept-loss={cluster}', '--access=open']
         ran = subprocess.run(command, capture_output=True, timeout=60,
                              env={**os.environ, **(into.environment if into else {})})
         return ran.returncode, json.loads(ran.stdout or 'null')

@@ -162,5 +162,6 @@ class NetworkCluster(Cluster):
     def recover_alone(self, member: HostMember, cluster: str, *words: str) -> tuple[int, str]:
         ran = subprocess.run([member.gaveld, 'recover', f'--data-dir={member.directory}', *words,
                               f'--make-cluster={self.folder}/recovered', f'--accept-loss={cluster}',
-                              f'--peer-address={ROUTER}:7500'], capture_output=True, text=True, timeout=60)
+                              f'--peer-address={ROUTER}:7500', '--access=open'],
+                             capture_output=True, text=True, timeout=60)
         return ran.returncode, ran.stderr

@@ -16,15 +16,20 @@ COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
            4: '127f7b27c34d1841b254738d4c636ac563c32fd9',
            5: 'f6a78507c0f758561b8f8f9985f16b972d1ea269',
            6: 'e1d40c1801279883bdab90ce89da18c2fd7d10f1',
-           7: 'e931245d49da325d3f4270ae36463f2f0a82ef7d'}
+           7: 'e931245d49da325d3f4270ae36463f2f0a82ef7d',
+           8: '381f5379fd66cfb9af3190833b146b9fc7f14b4f'}
 # A level has no commit while it may still change.
-LEVELS = [1, 2, 3, 4, 5, 6, 7, 8]
+LEVELS = [1, 2, 3, 4, 5, 6, 7, 8, 9]
 NEWEST = LEVELS[-1]
-# These are the newest levels of the releases 0.1.0 and 0.2.0.
-RELEASES = [1, 7]
+# These are the newest levels of the releases 0.1.0, 0.2.0 and 0.3.0.
+RELEASES = [1, 7, 8]
+# A cluster below this level raises itself to it, and serves no clients until then.
+OLDEST_SERVED = 8
+# Only the members and clients of the release with this level work together with this build.
+PREVIOUS = RELEASES[-1]
 LAST_LEVEL_IN_TABLES = 6
 # Each binary takes minutes to build, so only long runs build those of the other levels.
-USUALLY_BUILT = sorted({*RELEASES, LAST_LEVEL_IN_TABLES, NEWEST - 1})
+USUALLY_BUILT = [1, PREVIOUS]
 GIT = ['git', '-C', str(ROOT)]
 
 
@@ -73,9 +78,10 @@ def unpack(commit: str, source: Path) -> None:
 def tools_for(level: int, program: str) -> tuple[str, str]:
     """Returns the compiler and its flags.
 
+    These are Debian's own compilers, because the commits were written for them and cannot change.
     A gaveld after level 1 gets little load, and clang builds it in half the time without optimisation.
     """
-    return ('clang++', '-O0') if level > 1 and program == 'gaveld' else ('c++', '-O1')
+    return ('/usr/bin/clang++', '-O0') if level > 1 and program == 'gaveld' else ('/usr/bin/g++', '-O1')
 
 
 def built(level: int, program: str) -> Path:

@@ -154,10 +154,6 @@ class Member:
         """Returns the first active alarm with this code. Released versions have no codes."""
         return next((each for each in self.status()['active_alarms'] if each['code'] == code), None)
 
-    def has_alarm(self, words: str) -> bool:
-        """Matches the released wording, which every version keeps in `alarms`."""
-        return any(words in alarm for alarm in self.status()['alarms'])
-
     def metric(self, name: str) -> int:
         return int(re.findall(rf'^{name} (\d+)', self.ask('GET', '/metrics').body.decode(), re.M)[0])
 
@@ -198,14 +194,6 @@ class Member:
                     filler.write(bytes(MIB))
             except OSError:
                 pass
-
-    def shrink_volume(self) -> bool:
-        """Shrinks the volume to the space in use, which is faster than filling a large one.
-
-        Returns False if the usage has grown meanwhile.
-        """
-        options = f'remount,size={shutil.disk_usage(self.volume).used}'
-        return subprocess.run(['mount', '--options-mode=ignore', '-o', options, self.volume]).returncode == 0
 
     def leave_free_space(self, free_bytes: int) -> None:
         """Takes the reserve of a stopped member and all but `free_bytes` of its volume, as another program

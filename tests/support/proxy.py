@@ -21,6 +21,7 @@ class Fault(Flag):
     DELAY_RESPONSE = auto()  # The member executes it, and the proxy waits for `release_responses`.
     HANG = auto()  # The member executes it, and the connection stays silent.
     DELAY_REQUEST = auto()  # The connection closes, and deliver() sends the request later.
+    EARLY_HINT = auto()  # An interim response (103) precedes the member's.
 
 
 @dataclass
@@ -32,7 +33,8 @@ class Rejection:
     revision: int = 0
 
     def response(self) -> bytes:
-        body = json.dumps({'code': self.code, 'status': self.status, **self.fields})
+        body = json.dumps({'code': self.code, 'status': self.status, 'detail': 'rejected by the test',
+                           'retryable': self.status == 503, **self.fields})
         return (f'HTTP/1.1 {self.status} Rejected\r\nGavel-Revision: {self.revision}\r\n'
                 f'Content-Length: {len(body)}\r\n\r\n{body}').encode()
 
@@ -197,6 +199,8 @@ class Connection:
                 break
             else:
                 self.fault = chosen
+                if Fault.EARLY_HINT in chosen:
+                    self.client.sendall(b'HTTP/1.1 103 Early Hints\r\nLink: </app.css>; rel=preload\r\n\r\n')
                 yield request
             request = b''
         self.abort()

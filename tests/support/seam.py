@@ -42,13 +42,17 @@ class Seam:
     def kept(self, path: Path, suffix: str) -> Path:
         return self.folder / ('%'.join(('root', *path.relative_to(self.root).parts)) + suffix)
 
+    def adopt_files(self) -> None:
+        """Counts the files that were written without the seam as durable."""
+        for path in self.root.rglob('*'):
+            self.kept(path, '.named').touch()
+            if path.is_file():
+                shutil.copyfile(path, self.kept(path, '.synced'))
+
     def lose_power(self, chance: random.Random) -> None:
         """Discards all or some of the pages that were not synced. Call it only while the member is stopped.
         """
         share = chance.choice([0, 0.5])
-        for path in list(self.root.rglob('*')):
-            if self.kept(path, '.was').exists() and not self.kept(path, '.named').exists():
-                self.undo_rename(path)
         for path in sorted(self.root.rglob('*'), reverse=True):
             if self.kept(path, '.named').exists():
                 if path.is_file():
@@ -60,11 +64,6 @@ class Seam:
                 shutil.rmtree(path)
             else:
                 path.unlink()
-
-    def undo_rename(self, path: Path) -> None:
-        path.rename(f'{path}.part')
-        self.kept(path, '.was').unlink()
-        self.kept(path, '.synced').unlink()
 
     def drop_unsynced(self, path: Path, chance: random.Random, share: float) -> None:
         synced, dirty = self.kept(path, '.synced'), self.kept(path, '.dirty')

@@ -13,6 +13,7 @@ from support.authority import Authority, replace
 from support.cluster import Cluster
 from support.member import Member
 from support.run import Run
+from support.user_environment import without_empty
 
 LOOPBACK = 'IP:127.0.0.1'
 
@@ -84,8 +85,9 @@ class TlsCluster(Cluster):
             self.secure_clients(member)
             self.secure_peers(member)
 
-    def ask_with(self, context: ssl.SSLContext | None, target: str = '/v1/status') -> Answer:
-        member = self.members[0]
+    def ask_with(self, context: ssl.SSLContext | None, target: str = '/v1/status',
+                 member: Member | None = None) -> Answer:
+        member = member or self.members[0]
         before, member.context = member.context, context
         try:
             return member.ask('GET', target)
@@ -105,7 +107,8 @@ class TlsCluster(Cluster):
 
     def gavel(self, line: str, **variables: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([self.run.programs / 'gavel', *line.split()], text=True, capture_output=True,
-                              env={**os.environ, **self.environment(), **variables}, timeout=120)
+                              env=without_empty({**os.environ, **self.environment(), **variables}),
+                              timeout=120)
 
     def findings(self, code: str) -> list[Any]:
         told = json.loads(self.gavel('doctor -o json').stdout)

@@ -19,6 +19,11 @@ def is_alive(pid: int) -> bool:
     return False
 
 
+def without_empty(variables: dict[str, str]) -> dict[str, str]:
+    """Lets a test unset a variable by giving it no value, which gavel itself would refuse."""
+    return {name: value for name, value in variables.items() if value}
+
+
 class UserEnvironment(ExitStack):
     def __init__(self, run: Run) -> None:
         super().__init__()

@@ -3,6 +3,7 @@
 import {GavelError, LockTimeout, Unavailable, codeOf} from './errors.js';
 import {Lock} from './lock.js';
 import {ATTEMPT, PATIENCE, Request, duration, inPath, withJson} from './members.js';
+import {inspectLock} from './reading.js';
 import {Session, openByAcquire, openSession} from './session.js';
 import {after, pause, unlessAborted} from './waiting.js';
 
@@ -11,11 +12,10 @@ import {after, pause, unlessAborted} from './waiting.js';
 
 // Even a timeout of 0 must leave time for a response.
 const LEAST_PATIENCE = 2000;
-const LEAVE_AFTER = '60s';
+// This exceeds LONGEST_WAIT, so that a waiter in a shared session outlives a frozen member.
+const SHARED_LEAVE_AFTER = 60_000;
 // A queued request that stays open for this long was not rejected.
 const REJECTION_TIME = 1000;
-// The client remembers for this long that the cluster is below format level 8.
-const OLD_CLUSTER_TIME = 60_000;
 // An acquire that opens its own session may be executed after the call has failed. Its lock is then blocked
 // for the TTL plus the lock delay, so above this sum the client opens the session first.
 const LONGEST_ORPHANED_HOLD = 30_000;
@@ -31,9 +31,11 @@ export class Acquire {
     #refusal;
     /** @type {Request | undefined} This is the latest request that does not wait. */
     #try;
-    // A request may be executed after it was withdrawn, and a shared session stays open. The cluster must then remove
-    // the abandoned waiter.
-    #setsLeaveAfter;
+    /** @type {Request | undefined} This is the latest request that waits. */
+    #wait;
+    #hasCheckedEnclosing = false;
+    /** @type {string | undefined} An enclosing block holds this lock, so the acquire must not wait. */
+    #nested;
 
     /** @param {Context} context @param {string | readonly string[]} names @param {LockOptions} options */
     constructor(context, names, options) {
@@ -41,29 +43,51 @@ export class Acquire {
         this.#names = typeof names === 'string' ? [names] : [...names];
         this.#names.forEach(inPath);
         this.#options = options;
-        // A waiter that shares a browser's connections may have no request open for minutes.
-        this.#setsLeaveAfter = Boolean(options.session) && !context.members.takesTurns;
         this.#end = performance.now() + (options.timeout ?? Infinity);
     }
 
     async run() {
         this.#options.signal?.throwIfAborted();
+        const enclosing = this.#context.platform.enclosing.getStore() ?? [];
+        this.#nested = this.#names.find((name) => enclosing.some((lock) => !lock.isReleased() && lock.holds(this.#context, name)));
+        const isExclusive = !this.#options.shared && this.#options.limit === undefined;
+        if (this.#nested && isExclusive) throw deadlock(this.#nested, 'an enclosing block');
         if (this.#options.session) return this.#inSharedSession(this.#options.session);
         let lock = await this.#mayUseOneRequest() ? await this.#inOneRequest() : undefined;
-        // The first attempt has a time limit, so that a wrong address does not look like a queue. Later attempts wait
-        // for an unavailable cluster.
-        for (let patience = this.#isHeld() ? Infinity : PATIENCE; !lock; patience = Infinity) {
+        for (let patience = this.#isHeld() ? Infinity : this.#firstPatience(); !lock; patience = Infinity) {
             const session = await openSession(this.#context, this.#options, true, this.#patience(patience));
             lock = await this.#inOwnSession(session, () => this.#acquireIn(session));
         }
         return lock;
     }
 
+    // Without a timeout, the first contact has a time limit, so that a wrong address does not look like a queue.
+    #firstPatience() {
+        return this.#options.timeout === undefined ? PATIENCE : Infinity;
+    }
+
+    // Throws if the acquire would wait for an enclosing block, or for a `gavel lock` whose command is this process.
+    async #refuseDeadlock() {
+        if (this.#nested && this.#isHeld()) throw deadlock(this.#nested, 'an enclosing block');
+        const {members} = this.#context, {enclosingSessions = []} = members.settings, {signal} = this.#options;
+        if (enclosingSessions.length === 0 || !this.#isHeld() || this.#hasCheckedEnclosing) return;
+        this.#hasCheckedEnclosing = true;
+        const problem = this.#refusal?.problem ?? {};
+        for (const name of this.#names) {
+            /** @type {{session: string}[]} */
+            const holders = await inspectLock(members, name, signal).then((lock) => lock.holders, () => {
+                signal?.throwIfAborted();
+                return (problem.lock ?? name) === name ? problem.holders ?? [] : [];
+            });
+            if (holders.some(({session}) => enclosingSessions.includes(session))) throw deadlock(name, 'an enclosing gavel lock');
+        }
+    }
+
     async #mayUseOneRequest() {
-        const {platform, oldClusterUntil} = this.#context, {lockDelay, signal} = this.#options;
+        const {platform} = this.#context, {lockDelay, signal} = this.#options;
         // The default TTL depends on whether a worker can be started.
         const ttl = this.#options.ttl ?? (await unlessAborted(platform.channel(), signal)).ttl;
-        return ttl + (lockDelay ?? 0) <= LONGEST_ORPHANED_HOLD && this.#clock() >= oldClusterUntil;
+        return ttl + (lockDelay ?? 0) <= LONGEST_ORPHANED_HOLD;
     }
 
     // Tries the lock with a request that opens its own session. Returns undefined if the acquire must continue with a
@@ -71,14 +95,14 @@ export class Acquire {
     async #inOneRequest() {
         let grant;
         try {
-            grant = await openByAcquire(this.#context, this.#options, this.#patience(PATIENCE),
+            grant = await openByAcquire(this.#context, this.#options, this.#patience(this.#firstPatience()),
                                         (terms) => this.#request(terms, '0s'));
         } catch (refusal) {
             this.#options.signal?.throwIfAborted();
             if (!(refusal instanceof GavelError)) throw refusal;
             this.#refusal = refusal;
-            if (isFromOldCluster(refusal)) this.#context.oldClusterUntil = this.#clock() + OLD_CLUSTER_TIME;
-            else if (!['lock-held', 'stale-token'].includes(refusal.code)) throw refusal;
+            if (!['lock-held', 'stale-token'].includes(refusal.code)) throw refusal;
+            await this.#refuseDeadlock();
             if (this.#isHeld() && this.#left() <= 0) throw await this.#failure();
             return undefined;
         }
@@ -130,7 +154,7 @@ export class Acquire {
         while (!session.isOver) {
             const keepsLimit = this.#isAtLimit() && this.#left() < REJECTION_TIME;
             try {
-                const token = await this.#sendAcquire(session, queues);
+                const token = await this.#sendAcquire(session, queues && !this.#nested);
                 this.#refusal = undefined;
                 if (this.#names.some((name) => session.wasReleased(name, token))) {
                     await session.release(this.#names, token);  // An earlier release may still arrive.
@@ -143,12 +167,11 @@ export class Acquire {
                 signal?.throwIfAborted();
                 if (refusal instanceof GavelError && (refusal.status || !keepsLimit)) this.#refusal = refusal;
                 if (codeOf(refusal) === 'session-not-found') return undefined;
-                if (codeOf(refusal) === 'needs-level' && this.#setsLeaveAfter) {
-                    this.#setsLeaveAfter = false;
-                    continue;
-                }
                 if (!isRetryable(refusal)) throw refusal;
+                await this.#refuseDeadlock();
                 if (queues && !this.#interrupt.signal.aborted) {
+                    // The next request must arrive before the waiter leaves the queue.
+                    if (this.#wasQueued()) rest = 50;
                     await pause(Math.min(rest, this.#left(), this.#context.members.longestWait() / 4), signal);
                     rest = Math.min(2 * rest, 1000);
                 }
@@ -185,6 +208,10 @@ export class Acquire {
         return this.#refusal?.code === 'limit-reached';
     }
 
+    #wasQueued() {
+        return (this.#wait?.took ?? 0) >= REJECTION_TIME;
+    }
+
     // A stalled member may still execute an earlier try, which would remove the session from the queue.
     #mayHavePendingTry() {
         return (this.#try?.attempts ?? 0) > 1;
@@ -204,6 +231,12 @@ export class Acquire {
             const limit = Math.min(ATTEMPT, patience / members.count);
             return (await members.call(request, {patience, limit, signal})).json().token;
         }
+        // Silence is normal in a queue, so a frozen member would go unnoticed. The keep-alives know one that responds.
+        if (this.#wasQueued()) {
+            request.prefers = members.directory.order.find(({url}) => session.isFresh() && url === session.servedBy);
+            if (!request.prefers) members.directory.explore();
+        }
+        this.#wait = request;
         request.waits = true;
         request.isUrgent = this.#interrupt.signal.aborted;
         const interrupt = this.#interrupt = new AbortController();
@@ -225,13 +258,28 @@ export class Acquire {
         const wish = {mode: shared ? 'shared' : undefined, limit};
         const body = session instanceof Session ? {session: session.id, metadata}
             : {session_name: session.name, lock_delay: lockDelay ? duration(lockDelay) : undefined, metadata};
-        const times = {wait, ...(this.#setsLeaveAfter && wait !== '0s' && {leave_after: LEAVE_AFTER}),
+        const leaveAfter = wait !== '0s' && session instanceof Session && this.#leaveAfter(session);
+        const times = {wait, ...(leaveAfter && {leave_after: duration(leaveAfter)}),
                        ...(!(session instanceof Session) && {ttl: session.ttl})};
         if (this.#names.length === 1) {
             const target = `/v1/locks/${inPath(this.#names[0])}?${new URLSearchParams(times)}`;
             return withJson('PUT', target, {...body, ...wish});
         }
         return withJson('POST', '/v1/locks', {...body, locks: this.#names.map((name) => ({name, ...wish})), ...times});
+    }
+
+    /**
+     * Returns how long the waiter keeps its place without an open request, or 0 for no limit.
+     * @param {Session} session
+     */
+    #leaveAfter(session) {
+        // A waiter that shares a browser's connections may have no request open for minutes.
+        if (this.#context.members.takesTurns) return 0;
+        // A request may be executed after it was withdrawn, and a shared session stays open.
+        if (!session.isOfOneLock) return SHARED_LEAVE_AFTER;
+        // A killed waiter must not be granted the lock, and a live one reconnects within this time. A member before
+        // 0.4.0, which sends no fingerprint, would also drop a live waiter whose member has frozen.
+        return this.#context.members.settings.fingerprint ? session.tidying().patience : 0;
     }
 
     /**
@@ -245,10 +293,6 @@ export class Acquire {
         } catch (error) {
             if (!(error instanceof GavelError)) throw error;
         }
-    }
-
-    #clock() {
-        return (this.#context.clock ?? this.#context.platform.clock)();
     }
 
     #left() {
@@ -291,9 +335,9 @@ export class Acquire {
     }
 }
 
-/** Version 0.2.0 names the first field that it does not know. @param {GavelError} refusal */
-function isFromOldCluster({code, detail}) {
-    return code === 'needs-level' || (code === 'malformed-body' && detail.startsWith('session_name'));
+/** @param {string} name @param {string} holder */
+function deadlock(name, holder) {
+    return new GavelError('deadlock', `${name} is held by ${holder}, and locks are not reentrant`);
 }
 
 /** @param {unknown} refusal @returns {refusal is GavelError} */

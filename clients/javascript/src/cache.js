@@ -1,10 +1,11 @@
 // This module implements the cache of a prefix. index.d.ts describes its guarantees.
 
-import {GavelError, Unavailable, callSafely} from './errors.js';
+import {inOrder} from './callbacks.js';
+import {GavelError, Unavailable} from './errors.js';
 import {Feed, isGone, revisionOf} from './feed.js';
 import {PATIENCE} from './members.js';
 import {validateOptions} from './options.js';
-import {Snapshot} from './snapshot.js';
+import {Snapshot, copyOf} from './snapshot.js';
 import {compareNames, isSameEntry} from './values.js';
 import {after, afterUnref, onAbort, pause, unlessAborted, withDeadline} from './waiting.js';
 
@@ -18,11 +19,16 @@ import {after, afterUnref, onAbort, pause, unlessAborted, withDeadline} from './
 const FRESH_TIME = 4500;
 // A cache with a valid file waits this long for the cluster.
 const PATIENCE_WITH_FILE = 2000;
+// The cache stops following while this many calls of onChange are unsettled.
+const LONGEST_BACKLOG = 1000;
 
 export class Cache {
     #prefix;
     #warn;
-    #options;
+    #onChange;
+    #onState;
+    /** @type {Set<Promise<void>>} These calls of onChange are unsettled. */
+    #backlog = new Set();
     #feed;
     #file;
     #closed = new AbortController();
@@ -64,7 +70,8 @@ export class Cache {
         if (options.file !== undefined && !platform.cacheFile) throw new TypeError('file is not supported in a browser');
         this.#prefix = prefix;
         this.#warn = warn;
-        this.#options = options;
+        this.#onChange = inOrder(warn, 'onChange', options.onChange);
+        this.#onState = inOrder(warn, 'onState', options.onState);
         this.#file = options.file === undefined ? undefined : platform.cacheFile?.(options.file, prefix, warn, this.#closed.signal);
         this.#feed = new Feed(context, 'prefix', prefix, {
             signal: this.#closed.signal, isForCache: true, onFailure: (error) => this.#error = error});
@@ -85,7 +92,8 @@ export class Cache {
 
     /** @param {string} key */
     get(key) {
-        return this.#entries.get(key) ?? null;
+        const entry = this.#entries.get(key);
+        return entry ? copyOf(entry) : null;
     }
 
     snapshot() {
@@ -133,7 +141,8 @@ export class Cache {
             this.#load(await withDeadline(patience, (deadline) => this.#feed.list(deadline)));
             await this.#file?.save(() => this.snapshot());
         } catch (error) {
-            if (!saved || !(error instanceof GavelError) || this.#closed.signal.aborted) throw error;
+            // A cache with an invalid prefix would stay stale forever.
+            if (!saved || !(error instanceof GavelError) || error.status === 400 || this.#closed.signal.aborted) throw error;
             this.#error = error;
             this.#replace(saved.revision, saved.entries);
         }
@@ -143,6 +152,7 @@ export class Cache {
         const {signal} = this.#closed;
         for (let rest = 50; !signal.aborted;) {
             try {
+                while (this.#backlog.size >= LONGEST_BACKLOG) await unlessAborted([...this.#backlog][0], signal);
                 if (this.#position) this.#apply(await this.#feed.poll(this.#position));
                 else this.#load(await this.#feed.list());
                 rest = 50;
@@ -173,7 +183,7 @@ export class Cache {
             if (this.#isShared) this.#entries = new Map(this.#entries);
             this.#isShared = false;
             for (const {key, entry} of changes) {
-                if (entry) this.#entries.set(key, Object.freeze(entry));
+                if (entry) this.#entries.set(key, entry);
                 else this.#entries.delete(key);
             }
             this.#publish(changes, revision);
@@ -189,7 +199,7 @@ export class Cache {
 
     /** @param {number} revision @param {Entry[]} entries */
     #replace(revision, entries) {
-        this.#entries = new Map(entries.map((entry) => [entry.key, Object.freeze(entry)]));
+        this.#entries = new Map(entries.map((entry) => [entry.key, entry]));
         this.#revision = revision;
     }
 
@@ -199,7 +209,9 @@ export class Cache {
         this.#waiters.forEach((wake) => wake());
         if (changes.length === 0) return;
         this.#file?.saveSoon(() => this.snapshot());
-        callSafely(this.#warn, 'onChange', () => this.#options.onChange?.(changes, revision));
+        const call = this.#onChange(changes.map(({key, entry}) => ({key, entry: entry && copyOf(entry)})), revision);
+        if (call) this.#backlog.add(call);
+        void call?.then(() => this.#backlog.delete(call));
     }
 
     /** @param {Stamp} currentAt */
@@ -222,7 +234,7 @@ export class Cache {
             const why = this.#error?.message ?? 'no member has confirmed it recently';
             this.#warn(`the cache of "${this.#prefix}" is stale at revision ${this.#revision}: ${why}`);
         }
-        if (before) callSafely(this.#warn, 'onState', () => this.#options.onState?.(state));
+        if (before) void this.#onState(state);
     }
 
     #timeUntilStale() {

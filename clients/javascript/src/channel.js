@@ -1,5 +1,7 @@
 // A KeeperChannel carries orders from the program to the keeper, and events back.
 
+import {ENDED} from './lease.js';
+
 /** @import {KeeperEvent, Order} from './keeper.js' */
 
 export class KeeperChannel {
@@ -34,6 +36,6 @@ export class KeeperChannel {
 
     // The worker has died, so its sessions will expire.
     fail() {
-        this.#listeners.forEach((listener) => listener({is: 'over'}));
+        this.#listeners.forEach((listener) => listener({is: 'over', why: ENDED, note: ''}));
     }
 }

@@ -2,18 +2,20 @@
 
 import {Acquire} from './acquiring.js';
 import {Config} from './config.js';
-import {isToken} from './endpoints.js';
-import {GavelError} from './errors.js';
-import {Members, PATIENCE, Request, inPath} from './members.js';
-import {validateOptions} from './options.js';
+import {isToken, parseFingerprint} from './endpoints.js';
+import {Members, PATIENCE} from './members.js';
+import {generatorError, validateCallback, validateOptions} from './options.js';
 import {inspectLock} from './reading.js';
 import {Registration} from './registration.js';
 import {Sequencer} from './sequencer.js';
 import {openSession} from './session.js';
 import {SignIn} from './sign_in.js';
+import {kindOf} from './values.js';
+import {withEither} from './waiting.js';
 import {observe} from './watching.js';
 
 /** @import * as Api from '../index.js' */
+/** @import {Lock} from './lock.js' */
 /** @import {Platform} from './platform.js' */
 /**
  * All calls of one client share this state.
@@ -21,8 +23,6 @@ import {observe} from './watching.js';
  * @property {Platform} platform
  * @property {Members} members
  * @property {Sequencer} sequencer
- * @property {number} oldClusterUntil Until this clock time, the cluster counts as too old to open a session
- *           within an acquire.
  * @property {() => number} [clock]
  * @property {string} [author]
  * @property {string} [sessionName]
@@ -33,8 +33,8 @@ import {observe} from './watching.js';
 const OF_SESSIONS = ['signal', 'ttl', 'lockDelay'];
 const OF_LEADERS = [...OF_SESSIONS, 'timeout', 'metadata', 'holdAtMost', 'onLost'];
 const OF_LOCKS = [...OF_LEADERS, 'shared', 'limit', 'session'];
-// A new leader waits at most this long for a read that only serves a warning.
-const CHECK_TIME = 1000;
+
+let clients = 0, runningBlocks = 0;
 
 export class Client extends Config {
     #context;
@@ -42,9 +42,12 @@ export class Client extends Config {
     /** @param {Platform} platform @param {Api.ClientOptions} options */
     constructor(platform, options) {
         validateOptions(options, ['endpoints', 'token', 'tokenFile', 'jwtFile', 'ca', 'cert', 'certKey', 'clock',
-                                  'warn', 'author', 'sessionName']);
+                                  'warn', 'author', 'sessionName', 'discover', 'clusterFingerprint']);
         if (!isToken(options.token ?? '')) throw new TypeError('the access token must be a single line of ASCII');
-        const settings = platform.settings(options);
+        const settings = {...platform.settings(options), clientId: ++clients};
+        if (options.clusterFingerprint !== undefined) {
+            settings.fingerprint = parseFingerprint(options.clusterFingerprint, 'clusterFingerprint');
+        }
         const {clock, author, sessionName} = options, warned = new Set();
         const warn = options.warn ?? ((message) => console.warn(`gavel: ${message}`));
         const warnOnce = (/** @type {string} */ message) => {
@@ -56,7 +59,7 @@ export class Client extends Config {
         const members = new Members(settings, transport, signIn);
         const sequencer = new Sequencer(members, platform.randomId, clock ?? platform.clock);
         /** @type {Context} */
-        const context = {platform, members, sequencer, oldClusterUntil: -Infinity, clock, author, sessionName, warn, warnOnce};
+        const context = {platform, members, sequencer, clock, author, sessionName, warn, warnOnce};
         super(context);
         this.#context = context;
     }
@@ -68,8 +71,9 @@ export class Client extends Config {
      */
     async lock(names, options, block) {
         if (typeof options === 'function') return this.lock(names, {}, options);
-        if (typeof block !== 'function') throw new TypeError('lock() requires a function; otherwise use acquire()');
-        return holding(await this.acquire(names, options), block);
+        validateCallback('the block of lock()', block, 'a function; otherwise use acquire()');
+        validateOptions(options, OF_LOCKS);
+        return this.#holding(await this.#acquire(names, this.#ofBlock(options)), block);
     }
 
     /** @param {string | readonly string[]} names @param {Api.LockOptions} options @returns {Promise<Api.Lock>} */
@@ -85,21 +89,24 @@ export class Client extends Config {
      */
     async lead(name, value, options, block) {
         if (typeof options === 'function') return this.lead(name, value, {}, options);
-        if (typeof block !== 'function') throw new TypeError('lead() requires a function');
+        validateCallback('the block of lead()', block);
         validateOptions(options, OF_LEADERS);
-        const lock = await this.#acquire(name, options);
+        const lock = await this.#acquire(name, this.#ofBlock(options));
         /** @type {Api.Leadership['proclaim']} */
         const proclaim = async (next, given = {}) => {
             validateOptions(given, ['signal']);
             return this.put(name, next, {...given, guard: lock});
         };
         const leadership = Object.assign(lock, {election: name, proclaim});
-        return holding(lock, async () => {
-            await this.#warnOfOrdinaryKey(name, options.signal);
-            await proclaim(value, {signal: options.signal});
+        try {
+            // The block has not begun, so a loss must end this put and not the process.
+            await withEither(options.signal, lock.signal, (signal) => proclaim(value, {signal}));
             lock.check();
-            return block(leadership);
-        });
+        } catch (error) {
+            await lock.release();
+            throw error;
+        }
+        return this.#holding(lock, () => block(leadership));
     }
 
     /** @param {string} name @param {Api.Cancellable} options */
@@ -141,7 +148,8 @@ export class Client extends Config {
 
     /** @param {string | readonly string[]} names @param {Api.LockOptions} options */
     #acquire(names, options) {
-        const {session, ttl, lockDelay, holdAtMost} = options;
+        const {session, ttl, lockDelay, holdAtMost, timeout = 0} = options;
+        if (timeout < 0) throw new TypeError('timeout must not be negative: pass 0 to try once, or omit it for no limit');
         if (session && (ttl ?? lockDelay ?? holdAtMost) !== undefined) {
             throw new TypeError('ttl, lockDelay and holdAtMost cannot be used with an existing session');
         }
@@ -151,44 +159,45 @@ export class Client extends Config {
 
     /** @param {{onLost?: unknown}} options */
     #validateOnLost({onLost}) {
-        if (onLost === 'exit' ? !this.#context.platform.exit : onLost !== undefined && typeof onLost !== 'function') {
-            throw new TypeError('onLost must be a function, or "exit" on the main thread of Node.js');
+        if (onLost === 'exit' && !this.#context.platform.kill) {
+            throw new TypeError('a page cannot exit when it loses a lock: pass onLost, either a function that stops the work, '
+                + 'or "continue" if the work stops when lock.signal aborts');
         }
     }
 
-    /** @param {string} name @param {AbortSignal} [signal] */
-    async #warnOfOrdinaryKey(name, signal) {
-        const {members, warn} = this.#context;
+    /** A block must not outlive its lock. @param {Api.LockOptions} options @returns {Api.LockOptions} */
+    #ofBlock(options) {
+        return {...options, onLost: options.onLost ?? 'exit'};
+    }
+
+    /**
+     * @template T
+     * @param {Lock} lock @param {Api.Block<T>} block
+     */
+    async #holding(lock, block) {
+        const {enclosing} = this.#context.platform;
+        // Node would otherwise exit during a block that only waits for the loss.
+        const staying = setInterval(() => {}, 2 ** 30);
+        runningBlocks++;
+        lock.hasBlock = true;
+        let result;
         try {
-            const {header} = await members.call(new Request('GET', `/v1/config/${inPath(name)}`), {patience: CHECK_TIME, signal});
-            if (header('gavel-session')) return;
-            warn(`the election ${name} overwrites the ordinary key ${name}, and deletes it at the end of the term`);
+            const outer = enclosing.getStore()?.filter((each) => !each.isReleased()) ?? [];
+            const returned = enclosing.run([...outer, lock], () => block(lock));
+            if (kindOf(returned).endsWith('Generator')) throw generatorError('a block');
+            result = await returned;
         } catch (error) {
-            // The key is usually missing, and a leader does not need the right to read it.
-            if (!(error instanceof GavelError)) throw error;
+            await lock.release();
+            // Node's own functions wrap the reason of a signal.
+            const isLoss = error instanceof Error && error.name === 'AbortError' && lock.signal.aborted
+                && error.cause === lock.signal.reason;
+            throw isLoss ? lock.signal.reason : error;
+        } finally {
+            clearInterval(staying);
+            // Tracking the enclosing blocks slows every promise of the process.
+            if (--runningBlocks === 0) enclosing.disable();
         }
+        if (!await lock.release()) lock.check();
+        return result;
     }
-}
-
-/**
- * @template T
- * @param {Api.Lock} lock @param {Api.Block<T>} block
- */
-async function holding(lock, block) {
-    // Node would otherwise exit during a block that only waits for the loss.
-    const staying = setInterval(() => {}, 2 ** 30);
-    let result;
-    try {
-        result = await block(lock);
-    } catch (error) {
-        await lock.release();
-        // Node's own functions wrap the reason of a signal.
-        const isLoss = error instanceof Error && error.name === 'AbortError' && lock.signal.aborted
-            && error.cause === lock.signal.reason;
-        throw isLoss ? lock.signal.reason : error;
-    } finally {
-        clearInterval(staying);
-    }
-    if (!await lock.release()) lock.check();
-    return result;
 }

@@ -5,7 +5,7 @@ import {LockLost, codeOf} from './errors.js';
 import {REVOKED} from './lease.js';
 import {Lock} from './lock.js';
 import {Request, inPath, withJson} from './members.js';
-import {validateOptions} from './options.js';
+import {prefixIn, validateOptions, validateRestrictions} from './options.js';
 import {history, pages, read} from './reading.js';
 import {encoded, entryOf, inHeader, sent} from './values.js';
 import {watch} from './watching.js';
@@ -14,6 +14,7 @@ import {watch} from './watching.js';
 /** @import {Context} from './client.js' */
 
 const OF_WRITES = ['signal', 'guard', 'author', 'reason'];
+const OF_CONDITIONS = ['key', 'exists', 'revision', 'version', 'lock', 'token', 'session'];
 
 export class Config {
     #context;
@@ -37,14 +38,18 @@ export class Config {
     /** @param {string} key @param {unknown} value @param {Api.PutOptions} options @returns {Promise<number>} */
     async put(key, value, options = {}) {
         validateOptions(options, [...OF_WRITES, 'ifRevision', 'session', 'contentType']);
+        validateRestrictions(options, ['ifRevision', 'session']);
         if (/[^ -~]/.test(options.contentType ?? '')) throw new TypeError('contentType must be a single line of ASCII');
         const [body, ownType] = encoded(value);
         // Without its session, the key of an election would outlive the leader.
         const {guard} = options, isOfElection = guard instanceof Lock && guard.election === key;
         const session = options.session ?? (isOfElection ? guard.session : undefined);
         const target = `/v1/config/${inPath(key)}${session ? `?session=${session.id}` : ''}`;
-        const request = new Request('PUT', target, body, {'Content-Type': options.contentType ?? ownType});
-        return (await this.#write(request, options)).revision;
+        const type = {'Content-Type': options.contentType ?? ownType, 'Keep-Type': String(!options.contentType)};
+        const put = async (/** @type {Api.PutOptions} */ given) =>
+            (await this.#write(new Request('PUT', target, body, {...type}), given)).revision;
+        if (!isOfElection || options.ifRevision !== undefined) return put(options);
+        return guard.putAsLeader((condition) => put({...options, ...condition}), options.signal);
     }
 
     /** @param {string} key @param {Api.DeleteOptions} options */
@@ -57,8 +62,9 @@ export class Config {
         });
     }
 
-    /** @param {Api.Cancellable} options @returns {AsyncGenerator<Api.Entry, void, void>} */
-    async* entries(prefix = '', options = {}) {
+    /** @param {[prefix?: string, options?: Api.Cancellable]} given @returns {AsyncGenerator<Api.Entry, void, void>} */
+    async* entries(...given) {
+        const prefix = prefixIn(given), [, options = {}] = given;
         validateOptions(options, ['signal']);
         for await (const page of pages(prefix, (request) => this.#members.call(request, options))) {
             for (const item of page.items) yield entryOf(item);
@@ -72,8 +78,13 @@ export class Config {
      */
     async transact(conditions, then, otherwise = [], options = {}) {
         validateOptions(options, OF_WRITES);
+        for (const condition of conditions) validateRestrictions(condition, OF_CONDITIONS);
+        for (const operation of [...then, ...otherwise]) if ('put' in operation) validateRestrictions(operation.put, ['session']);
         const parts = {if: conditions.map(sent), then: then.map(sent), else: otherwise.map(sent)};
-        const answer = await this.#write(withJson('POST', '/v1/transactions?values=base64', parts), options);
+        const request = withJson('POST', '/v1/transactions?values=base64', parts);
+        const keeps = [...then, ...otherwise].flatMap((operation) => 'put' in operation ? [!operation.put.content_type] : []);
+        if (keeps.length > 0) request.headers['Keep-Type'] = keeps.join();
+        const answer = await this.#write(request, options);
         const got = new Map();
         for (const {get: item} of answer.results) {
             if (!item) continue;
@@ -85,8 +96,9 @@ export class Config {
         return {succeeded: answer.succeeded, revision: answer.revision, got};
     }
 
-    /** @param {Api.WatchOptions} options */
-    watch(prefix = '', options = {}) {
+    /** @param {[prefix?: string, options?: Api.WatchOptions]} given */
+    watch(...given) {
+        const prefix = prefixIn(given), [, options = {}] = given;
         validateOptions(options, ['signal', 'since', 'onContact']);
         return watch(this.#context, prefix, options);
     }
@@ -108,17 +120,14 @@ export class Config {
     /** @param {Request} request @param {Api.WriteOptions & {ifRevision?: number}} options */
     async #write(request, options) {
         const {ifRevision, guard, signal, author = this.#context.author, reason} = options;
-        if (ifRevision === undefined && 'ifRevision' in options) {
-            this.#context.warnOnce('ifRevision is undefined, so the write is unconditional: '
-                + 'write `ifRevision: entry?.revision ?? 0` to require that a missing key is still missing');
-        }
+        validateRestrictions(options, ['ifRevision', 'guard']);
         if (author) request.headers['Gavel-Author'] = inHeader(author);
         if (reason) request.headers['Gavel-Reason'] = inHeader(reason);
         if (ifRevision === 0) request.headers['If-None-Match'] = '*';
         else if (ifRevision !== undefined) request.headers['If-Match'] = `"${ifRevision}"`;
         if (guard !== undefined) {
             if (!(guard instanceof Lock)) throw new TypeError('guard must be a lock');
-            request.headers['Gavel-Lock'] = await guard.guard();
+            Object.assign(request.headers, await guard.guard());
         }
         try {
             return (await this.#context.sequencer.write(request, {signal})).json();

@@ -34,17 +34,9 @@ export class TlsFailure extends Error {
  * @param {GavelError | undefined} earlier @param {GavelError} later
  */
 export function moreInformative(earlier, later) {
-    const rank = (/** @type {GavelError} */ {status, cause}) =>
-        status ? 3 : cause instanceof TlsFailure ? 2 : cause instanceof Silence ? 0 : 1;
+    const rank = (/** @type {GavelError} */ {code, status, cause}) =>
+        code === 'wrong-cluster' ? 3 : status ? 4 : cause instanceof TlsFailure ? 2 : cause instanceof Silence ? 0 : 1;
     return earlier && rank(earlier) > rank(later) ? earlier : later;
-}
-
-/**
- * Calls a callback of the program without waiting for it. Its failure is only a warning.
- * @param {(message: string) => void} warn @param {string} name @param {() => unknown} call
- */
-export function callSafely(warn, name, call) {
-    (async () => call())().catch((error) => warn(`${name} failed: ${error?.stack ?? error}`));
 }
 
 /** @param {unknown} error */

@@ -21,7 +21,7 @@ import {pause, unlessAborted} from './waiting.js';
 /**
  * @typedef {object} FeedOptions
  * @property {AbortSignal} [signal]
- * @property {boolean} [isForCache] The feed rejects partial responses, and sets `currentAt` with older members, too.
+ * @property {boolean} [isForCache] The feed rejects partial responses.
  * @property {(error: GavelError, tried: number) => void} [onFailure] `tried` is the time since the first attempt began.
  * @property {() => void} [onSuccess]
  */
@@ -33,8 +33,6 @@ const LONGEST_GAP = 2000;
 const LEAST_SILENCE = 2000, MOST_SILENCE = 10_000;
 // A browser that has no connection for waiting polls this often.
 const SHORT_POLL_PAUSE = 1000;
-// The feed remembers for this long that a member has no linearizable polls.
-const OLD_MEMBER_TIME = 60_000;
 
 /** @param {string} position */
 export function revisionOf(position) {
@@ -53,7 +51,6 @@ export class Feed {
     #options;
     #silence = LEAST_SILENCE;
     #polledAt = -Infinity;
-    #oldMemberUntil = -Infinity;
     /** @type {Stamp} This is when the latest attempt was sent. */
     #sent = [0, 0];
 
@@ -98,20 +95,9 @@ export class Feed {
 
     /** @param {string} since @returns {Promise<Batch>} */
     async poll(since) {
-        const isLinearizable = this.now()[1] >= this.#oldMemberUntil;
-        const barrier = !isLinearizable && this.#options.isForCache ? await this.#barrier() : undefined;
-        const query = `&since=${encodeURIComponent(since)}${isLinearizable ? '&consistency=linearizable' : ''}`;
-        let page;
-        try {
-            page = (await this.#retrying((isFirst) => this.#pollOnce(query, isFirst))).json();
-        } catch (error) {
-            if (!isLinearizable || !(error instanceof GavelError) || error.status !== 400) throw error;
-            this.#oldMemberUntil = this.now()[1] + OLD_MEMBER_TIME;
-            return this.poll(since);
-        }
-        const batch = {position: page.position, revisions: byRevision(page.events)};
-        if (isLinearizable) return {...batch, currentAt: page.more ? undefined : this.#sent};
-        return {...batch, currentAt: barrier && revisionOf(page.position) >= barrier.revision ? barrier.sent : undefined};
+        const query = `&since=${encodeURIComponent(since)}&consistency=linearizable`;
+        const page = (await this.#retrying((isFirst) => this.#pollOnce(query, isFirst))).json();
+        return {position: page.position, revisions: byRevision(page.events), currentAt: page.more ? undefined : this.#sent};
     }
 
     /** @param {string} query @param {boolean} isFirst */
@@ -128,13 +114,6 @@ export class Feed {
         } finally {
             turn?.end();
         }
-    }
-
-    // Version 0.2.0 has no linearizable polls. A poll is just as current once it has reached the revision of this read.
-    async #barrier() {
-        const target = `/v1/config?prefix=${encodeURIComponent(this.#name)}&keys_only=true&limit=1`;
-        const {revision} = (await this.#fetch(new Request('GET', target))).json();
-        return {revision, sent: this.#sent};
     }
 
     /** @param {AbortSignal} [deadline] */

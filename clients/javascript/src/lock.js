@@ -1,7 +1,8 @@
 // This module implements a held lock.
 
+import {putEphemeral} from './ephemeral.js';
 import {LockLost} from './errors.js';
-import {LOST, REASONS, REVOKED} from './lease.js';
+import {LOST, REVOKED} from './lease.js';
 import {LossMonitor} from './loss.js';
 import {Request, inPath} from './members.js';
 
@@ -12,6 +13,8 @@ import {Request, inPath} from './members.js';
 export class Lock {
     /** @type {string | undefined} This is the key of the election that the lock decides. */
     election;
+    hasBlock = false;  // A block runs under the lock, which has not been released.
+    #electionRevision = 0;
     #context;
     #hasOwnSession;
     /** @type {Promise<boolean> | undefined} */
@@ -27,9 +30,11 @@ export class Lock {
         this.session = session;
         this.#context = context;
         this.#hasOwnSession = !options.session;
-        this.loss = new LossMonitor(context.platform, session, {names, token}, options,
-                                    (why) => new LockLost('lock-lost', `${names.join(', ')}: ${REASONS[why]}`));
+        const list = names.join(', ');
+        this.loss = new LossMonitor(context, session, {names, token, subject: `the lock ${list}`}, options,
+                                    (why) => new LockLost('lock-lost', `${list}: ${session.lease.describe(why)}`));
         this.signal = this.loss.signal;
+        if (!options.onLost) this.signal.addEventListener('abort', () => context.warn(this.signal.reason.message));
         session.adopt(this);
     }
 
@@ -62,11 +67,34 @@ export class Lock {
         return this.#releasing ??= this.#releaseOnce();
     }
 
-    // Returns the `Gavel-Lock` header value that makes a write conditional on this lock.
+    // Returns the headers that make a write conditional on all locks of this hold.
     async guard() {
         await this.session.catchUp();
         this.check();
-        return `${inPath(this.names[0])};token=${this.token};session=${this.session.id}`;
+        return {'Gavel-Lock': `${inPath(this.names[0])};token=${this.token};session=${this.session.id}`,
+                ...(this.names.length > 1 && {'If-Locks-Held': String(this.names.length)})};
+    }
+
+    /**
+     * Puts the key of the election. The guard of `put` shows that another session with that key is a predecessor's.
+     * @param {(condition: {ifRevision?: number}) => Promise<number>} put @param {AbortSignal} [signal]
+     */
+    async putAsLeader(put, signal) {
+        return this.#electionRevision = await putEphemeral(this.#context.members, this.names[0], put, {
+            revision: this.#electionRevision, mayReplace: () => true, signal});
+    }
+
+    /** Returns whether this hold includes the lock of that client's cluster. @param {Context} context @param {string} name */
+    holds({members: {settings}}, name) {
+        const own = this.#context.members.settings;
+        return this.names.includes(name) && (own.fingerprint && settings.fingerprint
+            ? own.fingerprint === settings.fingerprint
+            : own.endpoints.some(({url}) => settings.endpoints.some((each) => each.url === url)));
+    }
+
+    // Returns whether release() has been called.
+    isReleased() {
+        return Boolean(this.#releasing);
     }
 
     async #releaseOnce() {
@@ -74,12 +102,13 @@ export class Lock {
         if (session.mayBeBehind()) await session.catchUp();
         this.loss.judge();
         this.loss.end();
+        this.hasBlock = false;
         session.order({do: 'forget', name: names[0]});
         session.settle();
         // Closing a session reports only whether it still held any lock.
         const isAlone = this.#hasOwnSession && names.length === 1;
         const wasHeld = await (isAlone ? session.close() : session.release(names, this.token));
-        if (this.#hasOwnSession) await session.close();
+        if (this.#hasOwnSession || session.isCloseDeferred) await session.close();
         session.forget(names);
         if (!wasHeld) this.loss.record(REVOKED);
         return wasHeld && !this.signal.aborted;

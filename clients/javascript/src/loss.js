@@ -1,21 +1,25 @@
 // A LossMonitor decides when a lock or a session counts as lost, and reports it. A loss is final.
 
-import {LEASE_EXPIRED, LOST, OVERDUE, memory} from './lease.js';
+import {inOrder} from './callbacks.js';
+import {LEASE_EXPIRED, LOST, OVERDUE, exitMessage, memory} from './lease.js';
 import {afterUnref} from './waiting.js';
 
 /** @import {LeadOptions} from '../index.js' */
+/** @import {Context} from './client.js' */
 /** @import {LockLost} from './errors.js' */
 /** @import {Order} from './keeper.js' */
 /** @import {Lease} from './lease.js' */
-/** @import {Platform} from './platform.js' */
+/** @import {Child} from './platform.js' */
 /** @import {Timer} from './waiting.js' */
 
-const EXIT_LOCK_LOST = 122;
-
 export class LossMonitor {
+    /** @type {Set<Child>} The block of the lock has started these, and they still run. */
+    children = new Set();
     #platform;
+    #warn;
     #session;
     #name;
+    #subject;
     #onLost;
     #errorOf;
     #endsAt;
@@ -24,16 +28,21 @@ export class LossMonitor {
     #isEnded = false;
     /** @type {Timer | undefined} */
     #exit;
+    /** @type {(() => void) | undefined} */
+    #killSubprocesses;
 
     /**
-     * @param {Platform} platform @param {{lease: Lease, order: (order: Order) => void}} session
-     * @param {{names: readonly string[], token: number}} hold @param {Pick<LeadOptions, 'onLost' | 'holdAtMost'>} options
+     * @param {Context} context @param {{lease: Lease, order: (order: Order) => void}} session
+     * @param {{names: readonly string[], token: number, subject: string}} hold
+     * @param {Pick<LeadOptions, 'onLost' | 'holdAtMost'>} options
      * @param {(why: number) => LockLost} errorOf
      */
-    constructor(platform, session, hold, {onLost, holdAtMost}, errorOf) {
+    constructor({platform, warn}, session, hold, {onLost, holdAtMost}, errorOf) {
         this.signal = this.#loss.signal;
         this.#platform = platform;
+        this.#warn = warn;
         this.#session = session;
+        this.#subject = hold.subject;
         this.#name = hold.names[0];
         this.#onLost = onLost;
         this.#errorOf = errorOf;
@@ -70,11 +79,17 @@ export class LossMonitor {
         this.record(why);
         this.#session.order({do: 'lose', name: this.#name, why});
         const onLost = this.#onLost, {lease} = this.#session;
+        why = Atomics.load(this.#why, 0);
         if (onLost === 'exit') {
-            // The keeper can only send SIGKILL, so this exit comes slightly earlier.
-            this.#exit = afterUnref(lease.grace() - lease.ttl / 40, () => this.#platform.exit?.(EXIT_LOCK_LOST));
-        } else if (onLost) {
-            queueMicrotask(() => onLost(this.signal.reason));
+            this.#killSubprocesses = this.#platform.recordDescendants?.(this.children);
+            // The keeper has to interrupt the program, so this orderly exit comes slightly earlier.
+            const grace = lease.grace(why), message = exitMessage(this.#subject, lease.describe(why));
+            this.#exit = afterUnref(grace - Math.min(lease.ttl / 40, grace / 5), () => {
+                this.#platform.exit?.(message);
+                this.#killSubprocesses?.();  // A worker thread cannot exit, and runs no handlers when the keeper does.
+            });
+        } else if (typeof onLost === 'function') {
+            queueMicrotask(() => inOrder(this.#warn, 'onLost', onLost)(this.signal.reason));
         }
         this.#loss.abort(this.#error());
     }
@@ -88,6 +103,7 @@ export class LossMonitor {
     end() {
         this.#isEnded = true;
         clearTimeout(this.#exit);
+        this.#killSubprocesses?.();
     }
 
     #error() {

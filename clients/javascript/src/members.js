@@ -1,12 +1,14 @@
 // Members presents the cluster as one server. Any member can serve any request, so a failed request is retried at the
 // next one.
 
+import {Directory, recordFailure} from './directory.js';
 import {Conflict, GavelError, LockLost, Silence, TlsFailure, Unavailable, moreInformative} from './errors.js';
-import {after, onAbort, pause} from './waiting.js';
+import {after, afterUnref, onAbort, pause, withDeadline} from './waiting.js';
 
 /** @import {Endpoint} from './endpoints.js' */
 /** @import {Settings, Transport, Turn} from './platform.js' */
 /** @import {SignIn} from './sign_in.js' */
+/** @typedef {Pick<Settings, 'fingerprint' | 'advertised' | 'issued'>} Knowledge A client shares this with its keeper. */
 
 export const PATIENCE = 15_000;
 export const ATTEMPT = 5_000;
@@ -16,6 +18,7 @@ export const LONGEST_WAIT = 25_000;
 const BLOCKED = 300;
 // Credentials may be revoked shortly before their files are replaced, so a 401 is final only after this long.
 const RENEWAL_TIME = 3000, RENEWAL_PAUSE = 250;
+const VERIFICATION_TIME = 2000;
 const RETRYABLE = [408, 429, 502, 503, 504];
 const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN', 'bad-file'];
 
@@ -27,9 +30,13 @@ export class Request {
     waits = false;  // The member keeps the request open until something happens.
     isPoll = false;  // The member keeps the request open only briefly, and the caller has a free turn.
     isUrgent = false;  // The awaited event has already happened.
-    /** @type {number | undefined} This member sent the latest response. */
+    isBackground = false;  // The request does not keep Node running.
+    isAnonymous = false;  // The request has no access token.
+    /** @type {string | undefined} The latest attempt used this address of its endpoint. */
+    address;
+    /** @type {Endpoint | undefined} This member sent the latest response. */
     servedBy;
-    /** @type {number | undefined} The next attempt goes to this member instead of the current one. */
+    /** @type {Endpoint | undefined} The next attempt goes to this member instead of the current one. */
     prefers;
     /** @type {{token?: string, files?: string}} The latest attempt used these, if they can be renewed. */
     credentials = {};
@@ -88,8 +95,9 @@ export function duration(ms) {
 }
 
 export class Members {
-    current = 0;
     revision = 0;  // This is the highest Gavel-Revision received.
+    /** @type {Set<(knowledge: Knowledge) => void>} These tell the other thread what this one has learnt. */
+    listeners = new Set();
     #transport;
     #wasAuthenticated = false;
     /** @type {{credentials: string, since: number} | undefined} Members respond to these credentials with 401. */
@@ -99,9 +107,31 @@ export class Members {
     constructor(settings, transport, signIn) {
         this.settings = settings;
         this.signIn = signIn;
-        this.count = settings.endpoints.length;
+        if (signIn) signIn.onIssued = () => this.#share();
+        this.directory = new Directory(settings, (endpoint) => this.#fingerprintAt(endpoint));
         this.takesTurns = Boolean(transport.turn);
         this.#transport = transport;
+    }
+
+    get count() {
+        return this.directory.count;
+    }
+
+    /** Takes over what the other thread has learnt. @param {Knowledge} knowledge */
+    adopt({fingerprint, advertised, issued}) {
+        this.directory.learn(fingerprint, advertised);
+        if (issued && issued.requested[0] > (this.settings.issued?.requested[0] ?? -Infinity)) this.settings.issued = issued;
+    }
+
+    /**
+     * Sends the next requests elsewhere. A balancer or a name may lead to another member, so they use new connections.
+     * @param {Endpoint} endpoint @param {Request} request It has failed there.
+     */
+    leave(endpoint, {address}, hasFailed = true) {
+        if (address) recordFailure(this.settings, address);
+        this.#transport.leave?.(endpoint);
+        this.directory.demote(endpoint);
+        if (hasFailed) this.directory.explore(endpoint);
     }
 
     /**
@@ -155,26 +185,30 @@ export class Members {
             signal?.throwIfAborted();
             const stop = new AbortController();
             const forget = [signal, interrupt].map((each) => onAbort(each, () => stop.abort(new Silence('no response'))));
-            let at = -1;
+            /** @type {Endpoint | undefined} */
+            let at;
             /** @type {Turn | undefined} */
             let turn;
             try {
                 if (request.waits) turn = await this.#transport.turn?.(request.isUrgent, stop.signal);
-                at = request.prefers ?? (this.current + turns) % this.count;
-                request.prefers = undefined;
-                const answer = await this.#exchangeAcrossRenewal(this.settings.endpoints[at], request, limit, stop, turn);
+                const {order} = this.directory;
+                at = request.prefers ?? order[turns % order.length];
+                request.prefers = request.address = undefined;
+                const answer = await this.#exchangeAcrossRenewal(at, request, limit, stop, turn);
                 request.servedBy = at;
                 // A member without a leader sends no watch events.
-                if (answer.header('gavel-leader') === 'none') this.#advance(at);
+                if (answer.header('gavel-leader') === 'none') this.leave(at, request);
                 return answer;
             } catch (error) {
                 signal?.throwIfAborted();
                 if (error instanceof GavelError && !(error instanceof Unavailable)) throw error;
                 if (turn?.signal.aborted && !interrupt?.aborted) continue;
-                this.#advance(at);
-                if (error instanceof Unavailable) throw error;
                 const cause = stop.signal.aborted ? stop.signal.reason : error;
-                const detail = `${this.settings.endpoints.at(at)?.url}: ${cause.message || cause.code}`;
+                // A member that limits the rate is healthy, and so is one at which a wait has not ended yet.
+                if (at && Object(error).status === 429) this.directory.demote(at);
+                else if (at) this.leave(at, request, !(request.waits && stop.signal.aborted));
+                if (error instanceof Unavailable) throw error;
+                const detail = `${at?.url ?? 'no connection is free'}: ${cause.message || cause.code}`;
                 throw Object.assign(new Unavailable('unreachable', detail), {cause});
             } finally {
                 forget.forEach((each) => each());
@@ -200,12 +234,30 @@ export class Members {
         this.#transport.recordRoundTrip?.(ms);
     }
 
-    /**
-     * Moves to the next member, unless another request has already done so.
-     * @param {number} at
-     */
-    #advance(at) {
-        if (at === this.current) this.current = (at + 1) % this.count;
+    #share() {
+        const {fingerprint, advertised, issued} = this.settings;
+        this.listeners.forEach((listener) => listener({fingerprint, advertised, issued}));
+    }
+
+    /** @param {Endpoint} endpoint */
+    async #fingerprintAt(endpoint) {
+        const request = Object.assign(new Request('GET', '/livez'), {isAnonymous: true, isBackground: true});
+        const answer = await withDeadline(VERIFICATION_TIME, (deadline) => this.#transport.exchange(endpoint, request, deadline, () => {}));
+        return answer.header('gavel-cluster');
+    }
+
+    /** Throws if the response must not count as the cluster's. @param {Endpoint} endpoint @param {MemberResponse} answer */
+    #checkCluster(endpoint, {status, header}) {
+        const {settings} = this, fingerprint = header('gavel-cluster');
+        if (this.directory.learn(fingerprint, header('gavel-endpoints'))) this.#share();
+        if (fingerprint && fingerprint !== settings.fingerprint) {
+            throw new Unavailable('wrong-cluster', `${endpoint.url} belongs to the cluster ${fingerprint}, not to ${settings.fingerprint}`, 421);
+        }
+        // The client's identity may come from the socket or the proxy that is its configured endpoint.
+        const hasCredentials = settings.token || settings.tokenFile || settings.jwtFile || settings.cert;
+        if ([401, 403].includes(status) && !hasCredentials && !settings.endpoints.includes(endpoint)) {
+            throw new Unavailable('unreachable', `the configured endpoints have failed, and ${endpoint.url} denies the request`);
+        }
     }
 
     /**
@@ -249,13 +301,14 @@ export class Members {
         const forgetTurn = onAbort(turn?.signal, giveUp);
         const startTimer = () => {
             const due = performance.now() + limit;
-            return after(limit, () => {
+            return (request.isBackground ? afterUnref : after)(limit, () => {
                 // After a blocked event loop, the response may have arrived without being read yet.
                 if (performance.now() - due > BLOCKED) timer = after(BLOCKED, giveUp);
                 else giveUp();
             });
         };
         let timer = startTimer();
+        Object.assign(request.headers, this.directory.headers());
         request.attempts++;
         const began = performance.now();
         try {
@@ -265,9 +318,10 @@ export class Members {
                 clearTimeout(timer);
                 if (!stop.signal.aborted) timer = startTimer();
             });
+            if (answer.isRejection()) request.rejections++;
+            this.#checkCluster(endpoint, answer);
             request.revision = Number(answer.header('gavel-revision')) || 0;
             this.revision = Math.max(this.revision, request.revision);
-            if (answer.isRejection()) request.rejections++;
             if (request.revision && answer.status !== 401) this.#wasAuthenticated = true;
             return checkResponse(endpoint, answer);
         } catch (error) {
@@ -291,7 +345,7 @@ function checkResponse(endpoint, answer) {
     if (!answer.header('gavel-revision')) {
         throw new Unavailable(`http-${answer.status}`, `${endpoint.url} responded, but is not a Gavel member`);
     }
-    if (answer.status < 300) return answer;
+    if (answer.status < 300 || answer.status === 304) return answer;
     let problem;
     try {
         problem = {...answer.json()};

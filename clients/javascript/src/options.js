@@ -1,8 +1,12 @@
 // This module validates the options of calls.
 
+import {kindOf} from './values.js';
+
 const TIMES = ['ttl', 'lockDelay', 'timeout', 'holdAtMost'];
 const LABELS = ['author', 'reason', 'name', 'sessionName'];
 const CALLBACKS = ['onChange', 'onState', 'onContact'];
+const FLAGS = ['discover', 'recursive', 'shared'];
+const CREDENTIALS = ['token', 'tokenFile', 'jwtFile', 'ca', 'cert', 'certKey'];
 
 /**
  * A misspelt option must not be ignored, because it may be a condition or a time limit.
@@ -20,6 +24,40 @@ export function validateOptions(options, known) {
         if (LABELS.includes(name) && (typeof value !== 'string' || /\p{Cc}/u.test(value))) {
             throw new TypeError(`${name} must be a single line of text without control characters`);
         }
-        if (CALLBACKS.includes(name) && typeof value !== 'function') throw new TypeError(`${name} must be a function`);
+        if (FLAGS.includes(name) && typeof value !== 'boolean') throw new TypeError(`${name} must be true or false`);
+        if (CREDENTIALS.includes(name) && value === '') throw new TypeError(`${name} is empty: give it a value, or omit it`);
+        if (CALLBACKS.includes(name)) validateCallback(name, value);
+        if (name === 'onLost' && value !== 'exit' && value !== 'continue') {
+            validateCallback(name, value, 'a function, "exit" or "continue"');
+        }
     }
+}
+
+/**
+ * A field that restricts a write is usually undefined because a lookup has failed. It must not count as omitted.
+ * @param {Record<string, any>} fields @param {string[]} names
+ */
+export function validateRestrictions(fields, names) {
+    const name = names.find((each) => each in fields && (fields[each] === undefined || fields[each] === null));
+    if (!name) return;
+    const hint = /revision|version/i.test(name) ? ' (`?? 0` requires that the key does not exist)' : '';
+    throw new TypeError(`${name} is ${fields[name]}: give it a value${hint}, or omit it`);
+}
+
+/** Only a call without arguments reads all keys. @param {unknown[]} given */
+export function prefixIn(given) {
+    const [prefix] = given.length > 0 ? given : [''];
+    if (typeof prefix !== 'string') throw new TypeError('the prefix must be a string');
+    return prefix;
+}
+
+/** @param {string} name @param {unknown} callback @returns {asserts callback is Function} */
+export function validateCallback(name, callback, expected = 'a function') {
+    if (typeof callback !== 'function') throw new TypeError(`${name} must be ${expected}`);
+    if (kindOf(callback).endsWith('GeneratorFunction')) throw generatorError(name);
+}
+
+/** @param {string} name */
+export function generatorError(name) {
+    return new TypeError(`${name} must not be a generator, because calling one does not run its body`);
 }

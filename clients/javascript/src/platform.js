@@ -3,23 +3,27 @@
 /** @import {ClientOptions, Entry, Snapshot} from '../index.js' */
 /** @import {Endpoint} from './endpoints.js' */
 /** @import {KeeperChannel} from './channel.js' */
-/** @import {MemberResponse, Request} from './members.js' */
+/** @import {Lock} from './lock.js' */
+/** @import {MemberResponse, Members, Request} from './members.js' */
 /** @import {IssuedToken} from './sign_in.js' */
 
 /**
- * Settings are plain data, so that they can be sent to the worker. `signInId` identifies a client with a `jwtFile` there.
+ * Settings are plain data, so that they can be sent to the worker. `clientId` identifies their client there.
+ * `advertised` is the latest Gavel-Endpoints, and `failures` orders the endpoints and addresses that have failed.
  * @typedef {{endpoints: Endpoint[], token?: string, tokenFile?: string, ca?: string, cert?: string,
- *            certKey?: string, addresses?: Map<string, {address: string, family: number}[]>,
- *            lastGood?: LastGood, jwtFile?: string, signInId?: string, issued?: IssuedToken}} Settings
+ *            certKey?: string, addresses?: Map<string, string[]>, lastGood?: LastGood, jwtFile?: string,
+ *            clientId?: number, issued?: IssuedToken, discovers?: boolean, fingerprint?: string, advertised?: string,
+ *            failures?: Map<string, number>, enclosingSessions?: string[]}} Settings
  */
 
 /**
  * These are the last usable contents of the credential files.
- * @typedef {{token?: string, jwt?: string, ca?: string, pair?: {cert: string, key: string}}} LastGood
+ * @typedef {{token?: string, jwt?: string, trust?: {ca: string, revoked: string[]},
+ *            pair?: {cert: string, key: string}}} LastGood
  */
 
 /**
- * A CacheStore keeps the contents of a cache between runs. Its failures are warnings.
+ * A CacheStore keeps the contents of a cache between runs. Only `load` rejects, if the file is not its own.
  * @typedef {object} CacheStore
  * @property {() => Promise<{revision: number, entries: Entry[]} | undefined>} load
  * @property {(contents: () => Snapshot) => Promise<void>} save It writes as soon as earlier writes have finished.
@@ -36,6 +40,7 @@
  * @property {(endpoint: Endpoint, request: Request, signal: AbortSignal, onProgress: () => void)
  *            => Promise<MemberResponse>} exchange
  * @property {() => void} close
+ * @property {(endpoint: Endpoint) => void} [leave] It closes the idle connections to the endpoint.
  * @property {(ms: number) => void} [recordRoundTrip]
  * @property {(isUrgent: boolean, signal: AbortSignal) => Promise<Turn>} [turn] It exists if connections are scarce.
  * @property {() => {end(): void} | undefined} [freeTurn] It exists with `turn`, and never waits.
@@ -51,8 +56,15 @@
  * @property {() => number} now It is monotonic, and the same in all threads.
  * @property {() => number} clock It advances while the machine is suspended.
  * @property {(settings: Settings, warnOnce?: (message: string) => void) => Transport} transport
- * @property {() => void} [kill]
+ * @property {(message: string, patience: number) => void} [kill] It ends the process from the keeper's thread.
  */
+
+/**
+ * Enclosing knows within which blocks the calling code runs.
+ * @typedef {{run<T>(locks: Lock[], block: () => T): T, getStore(): Lock[] | undefined, disable(): void}} Enclosing
+ */
+
+/** @typedef {{pid?: number}} Child This is a subprocess. */
 
 /**
  * @typedef {object} OfMainThread
@@ -60,9 +72,11 @@
  * @property {() => string} name It identifies this program in the list of sessions.
  * @property {() => string} randomId It returns 16 to 32 characters of [A-Za-z0-9_-], never from a cache.
  * @property {() => Promise<KeeperChannel>} channel
- * @property {(code: number) => void} [exit]
+ * @property {(message: string) => void} [exit] It ends the process from its main thread.
+ * @property {Enclosing} enclosing
+ * @property {(children: Set<Child>) => () => void} [recordDescendants] It returns a function that kills them all.
  * @property {(path: string, prefix: string, warn: (message: string) => void, closed: AbortSignal) => CacheStore} [cacheFile]
- * @property {(settings: Settings, target: string, before: () => void) => () => void} [postOnUnload]
+ * @property {(members: Members, target: string, before: () => void) => () => void} [postOnUnload]
  *           It returns a function that cancels the request.
  */
 

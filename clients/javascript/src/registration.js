@@ -1,32 +1,44 @@
-// A Registration keeps an ephemeral key, and creates it again after its session is lost.
+// A Registration keeps an ephemeral key. It follows the key, and creates it again whenever it is missing.
 
-import {GavelError, Unavailable, callSafely, codeOf} from './errors.js';
+import {inOrder} from './callbacks.js';
+import {isForbidden, ownerOf, putEphemeral} from './ephemeral.js';
+import {GavelError, Unavailable, codeOf} from './errors.js';
 import {ENDED} from './lease.js';
-import {PATIENCE, inPath} from './members.js';
+import {PATIENCE, Request, duration, inPath} from './members.js';
 import {validateOptions} from './options.js';
 import {openSession} from './session.js';
-import {encoded} from './values.js';
-import {onAbort, pause, unlessAborted} from './waiting.js';
+import {encoded, revisionIn} from './values.js';
+import {afterUnref, onAbort, pause, unlessAborted} from './waiting.js';
 
 /** @import {Cancellable, RegisterOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
 /** @import {Config} from './config.js' */
 /** @import {Session} from './session.js' */
+/** @typedef {ReturnType<typeof encoded>} Value */
+
+// A read waits this long for a change of the key, and its member may be silent for this much longer.
+const POLL_WAIT = 5000, SILENCE = 2000;
 
 export class Registration {
     #context;
     #config;
     #key;
-    #value;
-    #options;
+    #ttl;
+    #onState;
     #closed = new AbortController();
-    /** @type {Session | undefined} */
-    #session;
+    #wake = new AbortController();  // It ends the wait for a change.
+    #wanted;
+    /** @type {{value: Value, revision: number, session: Session} | undefined} This is the latest successful put. */
+    #confirmed;
+    #seen = 0;  // This is the latest known revision of the key, whichever client wrote it.
+    #mayRead = true;
     #isRegistered = false;
-    /** @type {Promise<unknown>} Updates are sent in order. */
-    #updating = Promise.resolve();
+    /** @type {Session[]} The last is in use. The cluster may still have the earlier ones, which are lost. */
+    #sessions = [];
+    #updates = queue();
+    #writes = queue();
     /** @type {Promise<void> | undefined} */
-    #restoring;
+    #following;
 
     /**
      * @param {Context} context @param {Config} config @param {string} key @param {unknown} value
@@ -35,115 +47,185 @@ export class Registration {
     static async open(context, config, key, value, options) {
         inPath(key);
         const registration = new Registration(context, config, key, encoded(value), options);
-        await registration.#register(options.signal);
+        try {
+            await registration.#put(await registration.#liveSession(options.signal), options.signal);
+            options.signal?.throwIfAborted();
+        } catch (error) {
+            await registration.close();
+            throw error;
+        }
+        registration.#following = registration.#follow();
         return registration;
     }
 
-    /**
-     * @param {Context} context @param {Config} config @param {string} key @param {ReturnType<typeof encoded>} value
-     * @param {RegisterOptions} options
-     */
-    constructor(context, config, key, value, options) {
+    /** @param {Context} context @param {Config} config @param {string} key @param {Value} value @param {RegisterOptions} options */
+    constructor(context, config, key, value, {ttl, onState}) {
         this.#context = context;
         this.#config = config;
         this.#key = key;
-        this.#value = value;
-        this.#options = options;
+        this.#wanted = value;
+        this.#ttl = ttl;
+        this.#onState = inOrder(context.warn, 'onState', onState);
     }
 
     get registered() {
-        return this.#isRegistered && !this.#session?.lost;
+        return this.#isRegistered && !this.#confirmed?.session.lost;
     }
 
     /** @param {unknown} value @param {Cancellable} options @returns {Promise<void>} */
     async update(value, options = {}) {
         validateOptions(options, ['signal']);
-        const next = encoded(value), update = this.#updating.then(() => this.#update(next, options.signal));
-        this.#updating = update.catch(() => {});
-        return update;
+        const next = encoded(value);
+        return this.#updates(() => this.#update(next, options.signal));
     }
 
     async close() {
         this.#closed.abort(new GavelError('cancelled', `the registration of ${this.#key} is closed`));
+        this.#wake.abort();
         this.#setRegistered(false);
-        await this.#restoring;
-        await this.#session?.close();
+        await this.#following;
+        await Promise.all(this.#sessions.map((session) => session.close()));
     }
 
-    /** @param {ReturnType<typeof encoded>} value @param {AbortSignal} [signal] */
+    /** @param {Value} value @param {AbortSignal} [signal] */
     async #update(value, signal) {
         this.#closed.signal.throwIfAborted();
-        const session = this.#session, before = this.#value;
-        this.#value = value;
-        if (!session || !this.registered) return;
+        const before = this.#wanted;
+        this.#wanted = value;
+        if (!this.registered) return;
         try {
-            await this.#put(session, signal);
+            await unlessAborted(this.#writes(async () => {
+                if (this.#confirmed && this.registered) await this.#put(this.#confirmed.session, signal);
+            }), signal);
         } catch (error) {
-            if (codeOf(error) === 'session-not-found') return;
+            this.#wake.abort();
+            if (['session-not-found', 'key-not-ephemeral'].includes(codeOf(error))) return;
             // A value that the cluster rejects would keep the key from being created again.
-            if (error instanceof GavelError && !(error instanceof Unavailable)) this.#value = before;
+            if (error instanceof GavelError && !(error instanceof Unavailable)) this.#wanted = before;
             throw error;
         }
     }
 
-    /** @param {Session} session @param {AbortSignal} [signal] */
-    async #put(session, signal) {
-        const [body, contentType] = this.#value;
-        try {
-            await this.#config.put(this.#key, body, {contentType, session, signal});
-        } catch (error) {
-            if (codeOf(error) === 'session-not-found') session.loss.lose(ENDED);
-            throw error;
-        }
-    }
-
-    /** Puts the latest value in a new session. @param {AbortSignal} [signal] */
-    async #register(signal) {
-        const session = await openSession(this.#context, {ttl: this.#options.ttl, signal}, false, PATIENCE);
-        try {
-            // An update that is still being retried would move the key back to the lost session.
-            await unlessAborted(this.#updating, signal);
-            for (let sent; sent !== this.#value;) {
-                sent = this.#value;
-                await this.#put(session, signal);
-            }
-            signal?.throwIfAborted();
-        } catch (error) {
-            await session.close();
-            throw error;
-        }
-        // The cluster may still have the lost session. Closing it last leaves no gap in which the key is missing.
-        void this.#session?.close();
-        this.#adopt(session);
-    }
-
-    /** @param {Session} session */
-    #adopt(session) {
-        this.#session = session;
-        this.#setRegistered(true);
+    /** @param {AbortSignal} [signal] */
+    async #liveSession(signal) {
+        const last = this.#sessions.at(-1);
+        if (last && !last.lost) return last;
+        const session = await openSession(this.#context, {ttl: this.#ttl, signal}, false, PATIENCE);
+        this.#sessions.push(session);
         onAbort(session.signal, () => {
             this.#setRegistered(false);
-            this.#restoring = this.#restore();
+            this.#wake.abort();
         });
+        return session;
     }
 
-    async #restore() {
+    /**
+     * Only the first put takes the key from another session, which is then that of a predecessor.
+     * @param {Session} session @param {AbortSignal} [signal]
+     */
+    async #put(session, signal) {
+        const value = this.#wanted, [body, contentType] = value;
+        const put = (/** @type {object} */ condition) => this.#config.put(this.#key, body, {...condition, contentType, session, signal});
+        try {
+            const revision = await putEphemeral(this.#context.members, this.#key, put, {
+                revision: this.#isRegistered ? this.#confirmed?.revision ?? 0 : 0, signal,
+                mayReplace: (owner) => !this.#confirmed || this.#isOwn(owner)});
+            if (revision) this.#confirmed = {value, revision: this.#seen = revision, session};
+            this.#setRegistered(revision > 0 && !session.lost);
+        } catch (error) {
+            if (codeOf(error) === 'session-not-found') session.loss.lose(ENDED);
+            if (codeOf(error) === 'key-not-ephemeral') this.#setRegistered(false);
+            throw error;
+        }
+    }
+
+    /** @param {string} id */
+    #isOwn(id) {
+        return this.#sessions.some((session) => session.id === id);
+    }
+
+    async #follow() {
         const {signal} = this.#closed;
-        for (let rest = 50, hasWarned = false; !signal.aborted; rest = Math.min(2 * rest, 1000)) {
+        while (!signal.aborted) {
+            await this.#awaitChange(this.#wake.signal);
+            for (let rest = 50, hasWarned = false; !signal.aborted; rest = Math.min(2 * rest, 1000)) {
+                this.#wake = new AbortController();
+                try {
+                    if (await this.#writes(() => this.#restore(signal))) break;
+                } catch (error) {
+                    if (!hasWarned && !signal.aborted) this.#context.warn(`cannot register ${this.#key} again yet: ${error}`);
+                    hasWarned = true;
+                }
+                await pause(rest, signal).catch(() => {});
+            }
+        }
+    }
+
+    /**
+     * Resolves to true if the key has the wanted value, or belongs to another client.
+     * @param {AbortSignal} signal
+     */
+    async #restore(signal) {
+        const session = await this.#liveSession(signal), confirmed = this.#confirmed;
+        const owner = await ownerOf(this.#context.members, this.#key, signal).catch((error) => {
+            if (!isForbidden(error)) throw error;
+        });
+        this.#mayRead = Boolean(owner);
+        if (owner) {
+            this.#seen = owner.revision;
+            this.#setRegistered(owner.session === session.id && !session.lost);
+        } else {
+            this.#context.warnOnce(`the registration cannot follow ${this.#key} without the permission to read it`);
+        }
+        const isTaken = Boolean(owner?.revision) && !this.#isOwn(owner?.session ?? '');
+        const isCurrent = this.registered && confirmed?.value === this.#wanted && confirmed.revision === this.#seen;
+        if (!isTaken && !isCurrent) await this.#put(session, signal);
+        // Closing the lost sessions last leaves no gap in which the key is missing.
+        for (const lost of this.#sessions.splice(0, this.#sessions.length - 1)) void lost.close();
+        return isTaken || (this.registered && this.#confirmed?.value === this.#wanted);
+    }
+
+    /**
+     * Returns when the key may have changed. It does not keep Node running.
+     * @param {AbortSignal} signal
+     */
+    async #awaitChange(signal) {
+        const {members} = this.#context;
+        for (let wait = POLL_WAIT, rest = 50; !signal.aborted;) {
+            const request = new Request('GET', `/v1/config/${inPath(this.#key)}${wait ? `?wait=${duration(wait)}` : ''}`,
+                                        undefined, {'If-None-Match': `"${this.#seen}"`});
+            request.isBackground = true;
+            request.waits = members.takesTurns;
             try {
-                await pause(rest, signal);
-                return await this.#register(signal);
+                if (!this.#mayRead) await unlessAborted(new Promise(() => {}), signal);
+                const response = await members.attempt(request, wait + SILENCE, signal);
+                if (response.status !== 304 && revisionIn(response) !== this.#seen) return;
+                [wait, rest] = [POLL_WAIT, 50];
             } catch (error) {
-                if (!hasWarned && !signal.aborted) this.#context.warn(`cannot register ${this.#key} again yet: ${error}`);
-                hasWarned = true;
+                if (signal.aborted || codeOf(error) === 'key-not-found' || isForbidden(error)) return;
+                // A read that does not wait is not subject to the limit on streams.
+                [wait, rest] = [0, Math.min(2 * rest, 1000)];
+                await unlessAborted(new Promise((resolve) => afterUnref(rest, () => resolve(undefined))), signal).catch(() => {});
             }
         }
     }
 
     /** @param {boolean} isRegistered */
     #setRegistered(isRegistered) {
-        if (isRegistered === this.#isRegistered) return;
-        this.#isRegistered = isRegistered;
-        if (!this.#closed.signal.aborted) callSafely(this.#context.warn, 'onState', () => this.#options.onState?.(isRegistered));
+        const {aborted: isClosed} = this.#closed.signal, before = this.#isRegistered;
+        this.#isRegistered = isRegistered && !isClosed;
+        if (isRegistered !== before && !isClosed) void this.#onState(isRegistered);
     }
+}
+
+// Returns a function that runs work after all earlier work has settled.
+function queue() {
+    /** @type {Promise<unknown>} */
+    let latest = Promise.resolve();
+    /** @template T @param {() => Promise<T>} work */
+    return (work) => {
+        const result = latest.then(work);
+        latest = result.catch(() => {});
+        return result;
+    };
 }

@@ -1,7 +1,7 @@
 // This module implements the program's side of a session. The keeper sends its keep-alives.
 
 import {GavelError, LockLost} from './errors.js';
-import {CLOSED, ENDED, JEOPARDY, LEFT, LOST, Lease, REASONS, SHARES_MEMORY} from './lease.js';
+import {CLOSED, CLOSING, JEOPARDY, LEFT, LOST, Lease, SHARES_MEMORY} from './lease.js';
 import {LossMonitor} from './loss.js';
 import {ATTEMPT, Request, duration, inPath, withJson} from './members.js';
 import {afterUnref, pause, unlessAborted} from './waiting.js';
@@ -11,7 +11,7 @@ import {afterUnref, pause, unlessAborted} from './waiting.js';
 /** @import {Held, KeeperEvent} from './keeper.js' */
 /** @import {KeeperChannel} from './channel.js' */
 /** @import {Lock} from './lock.js' */
-/** @import {MemberResponse} from './members.js' */
+/** @import {Knowledge, MemberResponse} from './members.js' */
 /** @import {Timer} from './waiting.js' */
 
 const CLEANUP_PATIENCE = 2000;
@@ -35,7 +35,7 @@ export async function openSession(context, options, isOfOneLock, patience) {
         await context.members.call(new Request('POST', `/v1/sessions/${id}/keepalive`), limits)
             .then(() => lease.confirm(sent), () => options.signal?.throwIfAborted());
     }
-    return start(id, request.took);
+    return start(id, request);
 }
 
 /**
@@ -47,7 +47,7 @@ export async function openSession(context, options, isOfOneLock, patience) {
 export async function openByAcquire(context, options, patience, acquire) {
     const {name, ttl, limits, start} = await prepare(context, options, true, patience);
     const request = acquire({name, ttl});
-    const sessionOf = (/** @type {MemberResponse} */ grant) => start(grant.json().session, request.took);
+    const sessionOf = (/** @type {MemberResponse} */ grant) => start(grant.json().session, request);
     const grant = await context.sequencer.write(request, limits, (late) => sessionOf(late).close());
     return {session: sessionOf(grant), token: grant.json().token};
 }
@@ -63,10 +63,10 @@ async function prepare(context, {ttl, signal, name, onLost}, isOfOneLock, patien
     const lease = new Lease(ttl ?? channel.ttl, () => [platform.now(), (context.clock ?? platform.clock)()]);
     lease.confirm(lease.now());  // A retry gets the session of the first attempt.
     const limit = Math.max(Math.min(lease.attemptLimit, patience / members.count), 100);
-    /** @param {string} id @param {number} roundTrip */
-    const start = (id, roundTrip) => {
+    /** @param {string} id @param {Request} opening */
+    const start = (id, opening) => {
         if (lease.ttl < 5000) context.warn(`a TTL of ${lease.ttl} ms may expire during a leader election`);
-        return new Session(context, channel, id, lease, isOfOneLock, roundTrip, onLost);
+        return new Session(context, channel, id, lease, isOfOneLock, opening, onLost);
     };
     name ??= context.sessionName ?? platform.name().slice(-200);
     return {name, ttl: duration(lease.ttl), lease, limits: {patience, limit, signal}, start};
@@ -74,6 +74,7 @@ async function prepare(context, {ttl, signal, name, onLost}, isOfOneLock, patien
 
 export class Session {
     isOver = false;
+    isCloseDeferred = false;  // The release after the last block closes the session.
     // This is the session's own monitor, or that of its only lock. It is set before the program gets the session.
     loss = /** @type {LossMonitor} */ (/** @type {unknown} */ (undefined));
     /** @type {LossMonitor | undefined} */
@@ -92,28 +93,31 @@ export class Session {
     #closing;
     /** @type {Timer | undefined} */
     #timer;
+    #share = (/** @type {Knowledge} */ knowledge) => this.order({do: 'learn', knowledge});
 
     /**
      * @param {Context} context @param {KeeperChannel} channel @param {string} id @param {Lease} lease
-     * @param {boolean} isOfOneLock @param {number} roundTrip @param {NamedSessionOptions['onLost']} onLost
+     * @param {boolean} isOfOneLock @param {Request} opening @param {NamedSessionOptions['onLost']} onLost
      */
-    constructor(context, channel, id, lease, isOfOneLock, roundTrip, onLost) {
-        this.#roundTrip = roundTrip;
+    constructor(context, channel, id, lease, isOfOneLock, opening, onLost) {
+        this.#roundTrip = opening.took;
+        this.servedBy = opening.servedBy?.url;  // Each keep-alive updates this.
         this.id = id;
         this.ttl = lease.ttl;
         this.lease = lease;
         this.#context = context;
         this.isOfOneLock = isOfOneLock;
-        const {settings, current} = context.members;
+        const {settings, listeners} = context.members;
         this.order = channel.connect((event) => this.#onEvent(event));
-        this.order({do: 'keep', id, ttl: lease.ttl, cells: lease.cells, skew: this.#skew(), settings, current});
+        this.order({do: 'keep', id, ttl: lease.ttl, cells: lease.cells, skew: this.#skew(), settings});
+        listeners.add(this.#share);
         // A waiter replaces a session of its own without notice, so that session counts as lost only with its lock.
         if (!isOfOneLock) {
-            const errorOf = (/** @type {number} */ why) => new LockLost('session-lost', `session ${id}: ${REASONS[why || CLOSED]}`);
-            this.loss = this.#ownLoss = new LossMonitor(context.platform, this, OWN_HOLD, {onLost}, errorOf);
+            const errorOf = (/** @type {number} */ why) => new LockLost('session-lost', `session ${id}: ${lease.describe(why || CLOSED)}`);
+            this.loss = this.#ownLoss = new LossMonitor(context, this, {...OWN_HOLD, subject: `the session ${id}`}, {onLost}, errorOf);
             this.signal.addEventListener('abort', () => context.warn(this.signal.reason.message));
         }
-        this.#cancelBeacon = context.platform.postOnUnload?.(settings, `/v1/sessions/${id}/end`, () => {
+        this.#cancelBeacon = context.platform.postOnUnload?.(context.members, `/v1/sessions/${id}/end`, () => {
             this.#end(LEFT);
             this.#stop();
         });
@@ -132,15 +136,21 @@ export class Session {
         this.loss.check();
     }
 
+    // A deferred close does not wait for the blocks, because one of them may be the caller.
     close() {
-        if (!this.#closing) {
+        if (this.#closing) return this.#closing;
+        const inBlocks = [...this.#locks.values()].filter((lock) => lock.hasBlock);
+        this.isCloseDeferred = inBlocks.length > 0;
+        if (!this.isCloseDeferred) {
             this.#closing = this.#cleanUp(new Request('DELETE', `/v1/sessions/${this.id}`))
                 .then((wasThere) => wasThere !== false).finally(this.#cancelBeacon);
-            this.#ownLoss?.end();
-            this.#end(CLOSED);
-            this.#stop();
         }
-        return this.#closing;
+        this.#ownLoss?.end();
+        this.order({do: 'forget', name: OWN_HOLD.names[0]});
+        inBlocks.forEach((lock) => lock.loss.lose(CLOSING));
+        this.#end(CLOSED);
+        this.settle();
+        return this.#closing ?? Promise.resolve(true);
     }
 
     // The lease may only seem old, because the worker's events have not been processed yet.
@@ -228,7 +238,10 @@ export class Session {
     /** @param {KeeperEvent} event */
     #onEvent(event) {
         if (event.is === 'over') {
-            this.#end(ENDED);
+            if (!SHARES_MEMORY) this.lease.annotate(event.note);
+            this.#end(event.why);
+        } else if (event.is === 'learnt') {
+            this.#context.members.adopt(event.knowledge);
         } else if (event.is === 'lost') {
             const lock = this.#locks.get(event.name);
             if (lock?.token === event.token) lock.loss.lose(event.why);
@@ -236,11 +249,8 @@ export class Session {
         } else {
             if (!SHARES_MEMORY) this.lease.confirm(event.sent);
             this.#roundTrip = event.took;
+            this.servedBy = event.servedBy;
             this.#context.members.recordRoundTrip(event.took);
-            if (event.isCut) {
-                this.#context.warnOnce('a member lists only some of the locks of a session, so a forced release of '
-                    + 'the others may go unnoticed: upgrade the member, or hold at most 1,024 locks in a session');
-            }
             event.held.forEach((held) => this.#reconcile(held));
         }
     }
@@ -248,9 +258,14 @@ export class Session {
     /** @param {Held} held */
     #reconcile({name, token}) {
         const retry = this.#wanted.get(name);
-        if (retry) retry();  // The member at which it waits may have stalled.
-        // An abandoned request may still have been executed.
-        else if (!this.#locks.has(name) && !this.isOfOneLock) void this.release([name], token);
+        if (retry) {
+            // The member at which it waits may have stalled.
+            this.#context.members.directory.explore();
+            retry();
+        } else if (!this.#locks.has(name) && !this.isOfOneLock) {
+            // An abandoned request may still have been executed.
+            void this.release([name], token);
+        }
     }
 
     /** @param {number} why */
@@ -264,6 +279,7 @@ export class Session {
     #stop() {
         clearTimeout(this.#timer);
         this.#timer = undefined;
+        this.#context.members.listeners.delete(this.#share);
         // The keeper must still kill a program that continues to work under a lock of this session.
         if ([...this.#locks.values()].some((lock) => lock.loss.mayExit())) {
             this.order({do: 'forget', name: OWN_HOLD.names[0]});
@@ -272,7 +288,7 @@ export class Session {
         }
     }
 
-    // A lock has been released, so the keeper may have nothing left to do.
+    // After a release or a close, the keeper may have nothing left to do.
     settle() {
         if (this.#closing) this.#stop();
     }

@@ -23,6 +23,7 @@ const LONGEST_RETRY_PAUSE = 5000, SHORTEST_WAIT = 250;
 const UNITS = {ms: 1, s: 1000, m: 60_000, h: 3_600_000};
 
 export class SignIn {
+    onIssued = () => {};
     #settings;
     #readJwt;
     #now;
@@ -98,7 +99,9 @@ export class SignIn {
      */
     async #renew(send, jwt, limit, signal) {
         try {
-            return this.#settings.issued = await this.#exchange(send, jwt, limit);
+            const issued = this.#settings.issued = await this.#exchange(send, jwt, limit);
+            this.onIssued();
+            return issued;
         } catch (error) {
             // Other calls may be waiting for this exchange, and must not get the reason of this one's signal.
             if (signal?.aborted || !(error instanceof GavelError)) throw noResponse();
@@ -114,11 +117,12 @@ export class SignIn {
 
     /** @param {Send} send @param {string} jwt @param {number} limit @returns {Promise<IssuedToken>} */
     async #exchange(send, jwt, limit) {
-        const requested = this.#now();
-        const response = await send(withJson('POST', '/v1/access/sign-in', {jwt}), limit).catch((error) => {
+        const requested = this.#now(), request = withJson('POST', '/v1/access/sign-in', {jwt}), current = this.#usable();
+        // The current token marks a renewal, which the limit on tokens does not refuse.
+        if (current) request.headers.Authorization = `Bearer ${current.text}`;
+        const response = await send(request, limit).catch((error) => {
             if (!(error instanceof GavelError) || !error.status) throw error;
-            const {code, detail} = error.status !== 404 ? error
-                : {code: 'needs-level', detail: 'the member is older than Gavel 0.3.0: upgrade the cluster'};
+            const {code, detail} = error;
             const Kind = error instanceof Unavailable ? Unavailable : GavelError;
             throw new Kind(code, `cannot sign in with ${this.#settings.jwtFile}: ${detail}`, error.status, error.problem);
         });

@@ -1,8 +1,14 @@
 // A Snapshot is an immutable view of a cache at one revision.
 
-import {compareNames} from './values.js';
+import {Entry, compareNames} from './values.js';
 
-/** @import {Entry} from '../index.js' */
+/**
+ * Bytes cannot be frozen, so an entry leaves the cache only as a copy.
+ * @param {Entry} entry
+ */
+export function copyOf({key, value, contentType, revision, version}) {
+    return Object.freeze(new Entry(key, new Uint8Array(value), contentType, revision, version));
+}
 
 export class Snapshot {
     #entries;
@@ -17,10 +23,11 @@ export class Snapshot {
 
     /** @param {string} key */
     get(key) {
-        return this.#entries.get(key) ?? null;
+        const entry = this.#entries.get(key);
+        return entry ? copyOf(entry) : null;
     }
 
     [Symbol.iterator]() {
-        return [...this.#entries.values()].sort((one, other) => compareNames(one.key, other.key)).values();
+        return [...this.#entries.values()].sort((one, other) => compareNames(one.key, other.key)).map(copyOf).values();
     }
 }

@@ -31,9 +31,14 @@ export function entryOf(item) {
 }
 
 /** Decodes the response to a read of one key. @param {string} key @param {MemberResponse} response */
-export function entryIn(key, {body, header}) {
-    return new Entry(key, body, header('content-type'), Number(header('etag').replace(/\D/g, '')),
-                     Number(header('gavel-version')));
+export function entryIn(key, response) {
+    const {body, header} = response;
+    return new Entry(key, body, header('content-type'), revisionIn(response), Number(header('gavel-version')));
+}
+
+/** Returns the revision of the key that was read. @param {MemberResponse} response */
+export function revisionIn({header}) {
+    return Number(header('etag').replace(/\D/g, ''));
 }
 
 /** @param {string} base64 */
@@ -75,7 +80,7 @@ export function inHeader(text) {
  * Unlike instanceof, this recognises objects from other realms.
  * @param {unknown} value
  */
-function kindOf(value) {
+export function kindOf(value) {
     return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 

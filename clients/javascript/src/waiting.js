@@ -66,6 +66,20 @@ export async function withDeadline(ms, work) {
     }
 }
 
+/**
+ * Runs work with a signal that is aborted with either of these.
+ * @template T
+ * @param {AbortSignal | undefined} one @param {AbortSignal} other @param {(either: AbortSignal) => Promise<T>} work
+ */
+export async function withEither(one, other, work) {
+    const either = new AbortController(), forget = [one, other].map((each) => onAbort(each, () => either.abort(each?.reason)));
+    try {
+        return await work(either.signal);
+    } finally {
+        forget.forEach((each) => each());
+    }
+}
+
 /** @param {number} ms @param {AbortSignal} [signal] @returns {Promise<void>} */
 export function pause(ms, signal) {
     return new Promise((resolve, reject) => {

@@ -1,6 +1,6 @@
 // This module implements watches and the observation of elections. They send no request until they are iterated.
 
-import {callSafely} from './errors.js';
+import {inOrder} from './callbacks.js';
 import {Feed, isGone, positionAt} from './feed.js';
 import {PATIENCE} from './members.js';
 import {isSameEntry} from './values.js';
@@ -63,18 +63,19 @@ export async function* observe(context, name, options) {
 
 /** @param {Context} context @param {string} name @param {WatchOptions['onContact']} onContact @returns {FeedOptions} */
 function contactReports({warn}, name, onContact) {
+    const report = inOrder(warn, 'onContact', onContact);
     let isConnected = true;
     return {
         onFailure(error, tried) {
             if (!isConnected || tried < OUTAGE) return;
             isConnected = false;
             warn(`the watch of "${name}" has lost contact with the cluster: ${error.message}`);
-            callSafely(warn, 'onContact', () => onContact?.(false, error));
+            void report(false, error);
         },
         onSuccess() {
             if (isConnected) return;
             isConnected = true;
-            callSafely(warn, 'onContact', () => onContact?.(true, null));
+            void report(true, null);
         },
     };
 }

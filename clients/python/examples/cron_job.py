@@ -7,7 +7,7 @@ from gavel import Gavel, LockTimeout
 seconds = float(sys.argv[1]) if len(sys.argv) > 1 else 1
 try:
     # An outage raises Unavailable, so that the job fails visibly instead of being skipped everywhere.
-    lock = Gavel().lock('jobs/nightly', timeout=0, on_lost='exit')
+    lock = Gavel().lock('jobs/nightly', timeout=0)
 except LockTimeout:
     print('skipped')
 else:

@@ -1,8 +1,7 @@
 """Client for Gavel: distributed locks, leader election and configuration.
 
     with Gavel().lock('deploy', timeout=60) as lock:
-        lock.check()  # Raises LockLost.
-        store(part, token=lock.token)
+        store(part, token=lock.token)  # If the lock is lost, LockLost is raised here.
 """
 from .aio import AsyncCache, AsyncGavel, AsyncLeadership, AsyncLock, AsyncRegistration
 from .cache import Cache

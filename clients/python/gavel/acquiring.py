@@ -7,11 +7,11 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from .clock import duration
-from .context import OLD_CLUSTER_TIME, Context
+from .context import Context
 from .errors import GavelError, LockTimeout, Unavailable
 from .hold import Hold, LockOptions
 from .lease import TTL, Lease, open_by_acquire, open_lease
-from .members import PATIENCE, as_final
+from .members import PATIENCE, as_final, is_timeout
 from .request import ATTEMPT, Request, with_json
 from .scheduling import Stop
 from .waiters import Waiter
@@ -26,35 +26,36 @@ REJECTION_TIME = 1.0
 LONGEST_ORPHANED_HOLD = 30.0
 
 
-def _is_from_old_cluster(refusal: GavelError) -> bool:
-    """Version 0.2.0 names the first field that it does not know."""
-    return refusal.code == 'needs-level' or (
-        refusal.code == 'malformed-body' and refusal.detail.startswith('session_name'))
+def _deadlock(holder: str, name: str) -> GavelError:
+    return GavelError('deadlock', f'an enclosing {holder} already holds {name}, and locks are not reentrant')
 
 
 class Acquire:
     """Holds the state of one acquire call. If the call fails, it gives up its place in the queue."""
 
     def __init__(self, context: Context, names: str | Sequence[str], options: LockOptions,
-                 stop: Stop) -> None:
+                 enclosing: Sequence[Hold], stop: Stop) -> None:
+        """`enclosing` has the holds of the blocks around the caller."""
+        self._parents = context.enclosing_sessions
         self._context, self._members, self._options, self._stop = context, context.members, options, stop
         self._ttl = TTL if options.ttl is None else options.ttl
         self._names = [names] if isinstance(names, str) else list(names)
+        self._nested = [name for hold in enclosing for name in self._names if name in hold.names
+                        and hold.lease.context.directory.is_same_cluster(context.directory)]
         self._end = time.monotonic() + (math.inf if options.timeout is None else options.timeout)
+        # Without a timeout, the first request has a limit, so that a wrong address is not taken for a queue.
+        self._first_patience = PATIENCE if options.timeout is None else math.inf
         self._refusal: GavelError | None = None  # This is the error of the latest request.
         self._try: Request | None = None  # This is the latest request that does not wait.
-        # A request may be executed after it was withdrawn, and a shared session stays open. The cluster must
-        # then remove the abandoned waiter.
-        self._sets_leave_after = options.session is not None
 
     async def run(self) -> Hold:
+        if self._nested and not (self._options.shared or self._options.limit):
+            raise _deadlock('block', self._nested[0])
         if shared := self._options.session:
             return await self._in_shared_session(shared._lease)
         if self._may_use_one_request() and (lock := await self._in_one_request()):
             return lock
-        # The first attempt has a time limit, so that a wrong address does not look like a queue. Later
-        # attempts wait for an unavailable cluster.
-        patience = math.inf if self._is_held() else PATIENCE
+        patience = math.inf if self._is_held() else self._first_patience
         while True:
             session = await open_lease(self._context, self._ttl, self._patience(patience), self._stop,
                                        lock_delay=self._options.lock_delay, is_of_one_lock=True)
@@ -63,23 +64,21 @@ class Acquire:
             patience = math.inf
 
     def _may_use_one_request(self) -> bool:
-        return (self._ttl + self._options.lock_delay <= LONGEST_ORPHANED_HOLD
-                and self._context.clock() >= self._context.old_cluster_until)
+        return self._ttl + self._options.lock_delay <= LONGEST_ORPHANED_HOLD
 
     async def _in_one_request(self) -> Hold | None:
         """Tries the lock with a request that opens its own session. Returns None if the acquire must
         continue with a separate session."""
         try:
             session, token = await open_by_acquire(self._context, self._request(None, '0s'), self._ttl,
-                                                   self._patience(PATIENCE), self._stop)
+                                                   self._patience(self._first_patience), self._stop)
         except GavelError as refusal:
             self._refusal = refusal
-            if _is_from_old_cluster(refusal):
-                self._context.old_cluster_until = self._context.clock() + OLD_CLUSTER_TIME
-            elif refusal.code not in ('lock-held', 'stale-token'):
+            if refusal.code not in ('lock-held', 'stale-token'):
                 raise
         else:
             return await self._in_own_session(session, lambda own: self._take(own, token))
+        await self._refuse_to_wait_for_parent()
         if self._is_held() and self._left() <= 0:
             raise await self._failure()
         return None
@@ -119,20 +118,18 @@ class Acquire:
     async def _acquire_as(self, waiter: Waiter, session: Lease) -> Hold | None:
         queues, pause = self._is_held() or self._may_have_pending_try(), 0.05
         while not session.is_over:
-            keeps_limit = self._is_at_limit() and self._left() < REJECTION_TIME
+            began, keeps_limit = time.monotonic(), self._is_at_limit() and self._left() < REJECTION_TIME
             try:
-                token = await self._send_acquire(waiter, session, queues)
+                token = await self._send_acquire(waiter, session, queues and not self._nested)
             except GavelError as refusal:
                 if refusal.status or not keeps_limit:
                     self._refusal = refusal
                 if refusal.code == 'session-not-found':
                     return None
-                if refusal.code == 'needs-level' and self._sets_leave_after:
-                    self._sets_leave_after = False
-                    continue
                 if not isinstance(refusal, Unavailable) and refusal.code not in ('lock-held', 'stale-token'):
                     raise
-                if queues:
+                await self._refuse_to_wait_for_parent()
+                if queues and time.monotonic() - began < REJECTION_TIME:
                     await self._stop.pause(min(pause, self._left(), self._members.longest_wait() / 4))
                     pause = min(2 * pause, 1)
             else:
@@ -154,6 +151,21 @@ class Acquire:
                 raise await self._failure()
         return None
 
+    async def _refuse_to_wait_for_parent(self) -> None:
+        """An enclosing block or `gavel lock` releases its locks only after this call has ended."""
+        if self._nested and self._is_held():
+            raise _deadlock('block', self._nested[0])
+        if not (self._parents and self._refusal and self._is_held()):
+            return
+        parents, self._parents, problem = self._parents, frozenset(), self._refusal.problem
+        for name in self._names:
+            holders = problem.get('holders', []) if name == problem.get('lock', self._names[0]) else []
+            with contextlib.suppress(GavelError):
+                request = Request('GET', f'/v1/locks/{quote(name)}')
+                holders = (await self._members.call(request, LEAST_PATIENCE)).json()['holders']
+            if any(each.get('session') in parents for each in holders):
+                raise _deadlock('`gavel lock`', name)
+
     def _is_held(self) -> bool:
         return self._refusal is not None and self._refusal.code == 'lock-held'
 
@@ -171,26 +183,42 @@ class Acquire:
     async def _send_acquire(self, waiter: Waiter, session: Lease, queues: bool) -> int:
         """Returns the fencing token. A queued request asks for a long wait, because a wait that times out
         at the server loses its place in the queue."""
-        request = self._request(session, '10m' if queues else '0s')
-        request.is_taken_back = True
+        def queued() -> Request:
+            request = self._request(session, '10m', self._leave_after(waiter, session))
+            request.is_taken_back = request.is_queued = True
+            if self._refusal and is_timeout(self._refusal):  # A renewal at a frozen member would be too late.
+                request.member = self._context.keep_alives.current
+            return request
+
         if queues:
-            answer = await waiter.send(self._members, request, self._end, session.round_trip)
+            answer = await waiter.send(self._members, queued, self._end, session.round_trip)
             self._context.waiters.get().record_grant(self._names[0], waiter)
         else:
-            self._try = request
+            self._try = request = self._request(session, '0s')
+            request.is_taken_back = True
             patience = self._patience(PATIENCE) if self._left() > 0 else session.tidying()[0]
-            limit = min(ATTEMPT, patience / len(self._members.endpoints))
+            limit = min(ATTEMPT, patience / len(self._context.directory.configured))
             answer = await self._members.call(request, patience, limit, self._stop)
         return int(answer.json()['token'])
 
-    def _request(self, session: Lease | None, wait: str) -> Request:
+    def _leave_after(self, waiter: Waiter, session: Lease) -> str | None:
+        """Returns how long the waiter keeps its place after its connection has closed."""
+        if self._options.session:  # It stays open, and a request may be executed after it was withdrawn.
+            return LEAVE_AFTER
+        # A killed waiter must not be granted the lock, and a live one with a seat reconnects at once. A
+        # member before 0.4.0, which sends no fingerprint, would also drop a waiter whose member has frozen.
+        is_brief = waiter.is_seated and self._context.directory.fingerprint
+        return duration(session.tidying()[0]) if is_brief else None
+
+    def _request(self, session: Lease | None, wait: str, leave_after: str | None = None) -> Request:
         """Without a session, the request opens one."""
         fields: dict[str, Any] = {'mode': 'shared'} if self._options.shared else {}
         if self._options.limit is not None:
             fields['limit'] = self._options.limit
         body: dict[str, Any] = {'metadata': self._options.metadata or {}}
-        times = {'wait': wait,
-                 **({'leave_after': LEAVE_AFTER} if self._sets_leave_after and wait != '0s' else {})}
+        times = {'wait': wait}
+        if leave_after:
+            times['leave_after'] = leave_after
         if session:
             body['session'] = session.id
         else:

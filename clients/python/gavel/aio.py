@@ -1,20 +1,24 @@
 """Implements the asyncio client."""
-import asyncio
 import contextlib
 import functools
+import inspect
 import os
 from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Any, Self, TypeVar
 
 from .acquiring import Acquire
+from .arguments import OMITTED, given
+from .block import Block, enclosing_holds
 from .bridge import AsyncDispatcher, Opening, call, complete, finished
 from .cache import CacheReader
-from .callbacks import log
+from .callbacks import validate_callbacks
 from .client import Gavel
 from .config import Entry, KeyChange, LockInfo, Outcome, Reset, Revision
 from .election import Observer, campaign, proclaim
+from .errors import LockLost
 from .hold import Hold, LockOptions
 from .inspection import inspect_lock
+from .iteration import AsyncSteps
 from .keys import Keys, Pages, WriteOptions
 from .lease import TTL, Lease, open_lease
 from .lock import Leadership, Lock
@@ -23,7 +27,6 @@ from .members import PATIENCE
 from .polling import OnContact
 from .registration import OnRegistered, Registrar
 from .replica import OnChange, OnState, Replica
-from .scheduling import Stop
 from .session import Session
 from .watch import Watch
 
@@ -97,11 +100,11 @@ class AsyncRegistration:
 
     @property
     def registered(self) -> bool:
-        """Whether the key has been put and its session is certainly alive."""
+        """Whether the key is there, belongs to this registration, and its session is certainly alive."""
         return self._registrar.is_registered()
 
     async def update(self, value: object) -> None:
-        """Replaces the value. While the key is not registered, the value is kept for the next session."""
+        """Replaces the value. After Unavailable, or while the key is not registered, it is put later."""
         await call(lambda stop: self._registrar.update(value, stop))
 
     async def close(self) -> None:
@@ -120,48 +123,45 @@ async def _close(lease: Lease) -> bool:
     return await complete(lease.close())
 
 
-def _end_cancelled_hold(hold: Hold) -> None:
-    """A cancellation does not stop a thread that the body awaited, so the lock must not pass on early."""
-    if hold.lease.is_of_one_lock:
-        hold.leave_to_expire()
-    log.warning('%s; the block was cancelled, but a thread that it awaited may still be running, and the '
-                'lock %s', hold.error(), 'is left to expire' if hold.is_released else 'is released')
+def _awaiting(on_lost: OnLost) -> OnLost:
+    """Returns a listener that hands the coroutine of `on_lost`, if it has one, to the running event loop."""
+    if not callable(on_lost):
+        return on_lost
+    validate_callbacks(can_await=True, on_lost=on_lost)
+    callback, dispatcher = on_lost, AsyncDispatcher()
+
+    def listener(error: LockLost) -> None:
+        if inspect.isawaitable(result := callback(error)):
+            dispatcher.post(lambda: result)
+
+    return listener
+
+
+def _lock_options(on_lost: OnLost = None, **options: Any) -> LockOptions:
+    return LockOptions(on_lost=_awaiting(on_lost), **options)
+
+
+def _write_options(if_revision: int, guard: AsyncLock, author: str | None,
+                   reason: str | None) -> WriteOptions:
+    return WriteOptions(if_revision=given('if_revision', if_revision), author=author, reason=reason,
+                        guard=None if given('guard', guard) is None else guard.held._hold)
 
 
 @contextlib.asynccontextmanager
 async def _holding(lock: L) -> AsyncIterator[L]:
-    loop, task, hold = asyncio.get_running_loop(), asyncio.current_task(), lock.held._hold
-    assert task
-    cancels_before, is_within, has_cancelled = task.cancelling(), True, False
-
-    def cancel() -> None:
-        nonlocal has_cancelled
-        if is_within and task:
-            has_cancelled = task.cancel()
-
-    def on_lost() -> None:
-        with contextlib.suppress(RuntimeError):
-            loop.call_soon_threadsafe(cancel)
-
-    with hold.lease.mutex:
-        hold.loss.add_hook(on_lost)
-    is_ours = False
+    block = Block(lock.held._hold, None)
+    error: BaseException | None = None
     try:
         lock.check()  # The loop may have been blocked since the grant.
         yield lock
-    except asyncio.CancelledError:
-        if has_cancelled:
-            _end_cancelled_hold(hold)
-        if not has_cancelled or task.cancelling() > cancels_before + 1:
-            raise
-        is_ours = True
-    finally:
-        is_within = False
-        if has_cancelled:
-            task.uncancel()
-        was_held = await lock.release()
-    if is_ours or not was_held:
-        lock.check()
+    except BaseException as raised:
+        error = raised
+    is_own = block.end(error)
+    was_held = not lock.held.lost.is_set() if block.defer(lock.held.release) else await lock.release()
+    if is_own or (error is None and not was_held):
+        raise lock.held._hold.error()
+    if error:
+        raise error
 
 
 class AsyncGavel:
@@ -169,8 +169,8 @@ class AsyncGavel:
 
     One background thread sends the requests of all tasks, and another the keep-alives, so a blocked event
     loop loses no lock. The client uses up to about half of the limit on open files. Further lock waiters and
-    watches take turns. `on_lost` runs on a new thread. All other callbacks run on the event loop, and may be
-    coroutine functions."""
+    watches take turns. All callbacks may be coroutine functions, which are awaited in order on the event
+    loop. Plain functions also run there, except for `on_lost`, which runs on a new thread."""
 
     blocking: Gavel
     """A blocking client that shares the connections."""
@@ -193,16 +193,17 @@ class AsyncGavel:
     async def lock(self, names: str | Sequence[str], **options: Any) -> AsyncIterator[AsyncLock]:
         """Holds a lock within `async with`. If it is lost, the body is cancelled and LockLost is raised.
 
-        A cancellation does not stop a thread that the body awaits. The lock is therefore left to expire
-        instead of being released, unless its session is shared. Let such a thread call `held.check()`."""
+        If the body still runs when the lock could pass on, the process exits with code 122. The tasks and
+        threads that it started count as part of it. A function as `on_lost` prevents the exit, and
+        `"continue"` also the cancellation."""
         async with _holding(await self.acquire(names, **options)) as lock:
             yield lock
 
     async def acquire(self, names: str | Sequence[str], **options: Any) -> AsyncLock:
-        """Acquires a lock without a block. The caller must call release()."""
-        parsed = LockOptions(**options)
-        return AsyncLock(Lock(await call(lambda stop: Acquire(self._context, names, parsed, stop).run(),
-                                         _release)))
+        """Acquires a lock without a block. The caller must call release(), and a loss stops nothing."""
+        parsed, enclosing = _lock_options(**options), enclosing_holds()
+        return AsyncLock(Lock(await call(
+            lambda stop: Acquire(self._context, names, parsed, enclosing, stop).run(), _release)))
 
     async def inspect_lock(self, name: str) -> LockInfo:
         """Returns the holders and waiters of a lock."""
@@ -211,8 +212,8 @@ class AsyncGavel:
     @contextlib.asynccontextmanager
     async def lead(self, name: str, value: object, **options: Any) -> AsyncIterator[AsyncLeadership]:
         """Leads within `async with`, and stores `value` in the key `name`. A loss is handled as in lock()."""
-        hold = await call(functools.partial(campaign, self._context, name, value, LockOptions(**options)),
-                          _release)
+        hold = await call(functools.partial(campaign, self._context, name, value, _lock_options(**options),
+                                            enclosing_holds()), _release)
         async with _holding(AsyncLeadership(Leadership(hold))) as lock:
             yield lock
 
@@ -220,20 +221,16 @@ class AsyncGavel:
         """Returns the entry of the election's current leader, or None."""
         return await self.get(name)
 
-    async def observe(self, name: str) -> AsyncIterator[Entry | None]:
+    def observe(self, name: str) -> AsyncIterator[Entry | None]:
         """Yields the current leader's entry or None, and then each change."""
-        stop = Stop()
-        observer = Observer(self._context, name, stop)
-        while True:
-            for step in await complete(observer.steps(), stop):
-                yield step
+        return AsyncSteps(lambda stop: Observer(self._context, name, stop).steps)
 
     @contextlib.asynccontextmanager
     async def session(self, ttl: float = TTL, *, lock_delay: float = 0, name: str | None = None,
                       on_lost: OnLost = None) -> AsyncIterator[Session]:
         """Keeps a session open within `async with`. Its loss does not cancel the body."""
         lease = await call(functools.partial(open_lease, self._context, ttl, PATIENCE, lock_delay=lock_delay,
-                                             name=name, on_lost=on_lost), _close)
+                                             name=name, on_lost=_awaiting(on_lost)), _close)
         try:
             yield Session(lease)
         finally:
@@ -242,6 +239,8 @@ class AsyncGavel:
     def register(self, key: str, value: object, *, ttl: float = TTL,
                  on_state: OnRegistered | None = None) -> Opening[AsyncRegistration]:
         """Works like Gavel.register(). Use the result in `async with`, or await it."""
+        validate_callbacks(can_await=True, on_state=on_state)
+
         async def open() -> AsyncRegistration:
             registrar = Registrar(self._context, key, value, ttl, on_state, AsyncDispatcher())
             registration = AsyncRegistration(registrar)
@@ -254,30 +253,28 @@ class AsyncGavel:
         """Returns the entry of a key, or None."""
         return await call(lambda stop: Keys(self._context, stop, timeout).get(key))
 
-    async def put(self, key: str, value: object, *, if_revision: int | None = None,
-                  guard: AsyncLock | None = None, session: Session | None = None,
+    async def put(self, key: str, value: object, *, if_revision: int = OMITTED,
+                  guard: AsyncLock = OMITTED, session: Session = OMITTED,
                   content_type: str | None = None, author: str | None = None, reason: str | None = None,
                   timeout: float | None = None) -> int:
         """Stores a value and returns the revision, as Gavel.put() does."""
-        options = WriteOptions(if_revision=if_revision, guard=guard.held._hold if guard else None,
-                               author=author, reason=reason)
+        options = _write_options(if_revision, guard, author, reason)
         return await call(lambda stop: Keys(self._context, stop, timeout).put(
-            key, value, options, session.id if session else None, content_type))
+            key, value, options, session.id if given('session', session) else None, content_type))
 
-    async def delete(self, key: str, *, if_revision: int | None = None, guard: AsyncLock | None = None,
+    async def delete(self, key: str, *, if_revision: int = OMITTED, guard: AsyncLock = OMITTED,
                      recursive: bool = False, author: str | None = None, reason: str | None = None,
                      timeout: float | None = None) -> bool:
         """Deletes a key, as Gavel.delete() does. Returns False if it did not exist."""
-        options = WriteOptions(if_revision=if_revision, guard=guard.held._hold if guard else None,
-                               author=author, reason=reason)
+        options = _write_options(if_revision, guard, author, reason)
         return await call(lambda stop: Keys(self._context, stop, timeout).delete(key, options, recursive))
 
     async def transact(self, conditions: Sequence[Mapping[str, Any]], then: Sequence[Mapping[str, Any]],
-                       otherwise: Sequence[Mapping[str, Any]] = (), *, guard: AsyncLock | None = None,
+                       otherwise: Sequence[Mapping[str, Any]] = (), *, guard: AsyncLock = OMITTED,
                        author: str | None = None, reason: str | None = None,
                        timeout: float | None = None) -> Outcome:
         """Runs a transaction, as Gavel.transact() does."""
-        options = WriteOptions(guard=guard.held._hold if guard else None, author=author, reason=reason)
+        options = _write_options(OMITTED, guard, author, reason)
         return await call(lambda stop: Keys(self._context, stop, timeout).transact(
             conditions, then, otherwise, options))
 
@@ -292,19 +289,19 @@ class AsyncGavel:
         """Returns the retained changes of a key, newest first."""
         return await call(lambda stop: Keys(self._context, stop).history(key, limit))
 
-    async def watch(self, prefix: str = '', *, since: str | None = None,
-                    on_contact: OnContact | None = None) -> AsyncIterator[Reset | Revision]:
+    def watch(self, prefix: str = '', *, since: str | None = None,
+              on_contact: OnContact | None = None) -> AsyncIterator[Reset | Revision]:
         """Yields a Reset and a snapshot, then each change exactly once, as Gavel.watch() does."""
-        stop = Stop()
-        watch = Watch(self._context, prefix, stop, since=since,
-                      on_contact=functools.partial(AsyncDispatcher().post, on_contact))
-        while True:
-            for step in await complete(watch.steps(), stop):
-                yield step
+        validate_callbacks(can_await=True, on_contact=on_contact)
+        return AsyncSteps(lambda stop: Watch(
+            self._context, prefix, stop, since=since,
+            on_contact=functools.partial(AsyncDispatcher().post, on_contact)).steps)
 
     def cache(self, prefix: str, *, on_change: OnChange | None = None, on_state: OnState | None = None,
               file: str | os.PathLike[str] | None = None, timeout: float = PATIENCE) -> Opening[AsyncCache]:
         """Works like Gavel.cache(). Use the result in `async with`, or await it."""
+        validate_callbacks(can_await=True, on_change=on_change, on_state=on_state)
+
         async def open() -> AsyncCache:
             replica = Replica(self._context, prefix, on_change, on_state, file, AsyncDispatcher)
             cache = AsyncCache(replica)

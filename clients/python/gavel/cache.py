@@ -4,7 +4,7 @@ from typing import Self
 from .config import Entry, Snapshot
 from .errors import GavelError
 from .replica import Replica, State
-from .scheduling import Stop, run
+from .scheduling import run_call
 
 
 class CacheReader:
@@ -53,7 +53,7 @@ class Cache(CacheReader):
         """Waits until the contents include a revision, such as that of a put, or raises CacheTimeout.
 
         Do not call it from `on_change`, because the next revision is applied after that returns."""
-        run(self._replica.wait_for(revision, timeout, Stop()))
+        run_call(lambda stop: self._replica.wait_for(revision, timeout, stop))
 
     def close(self) -> None:
         """Stops the updates and writes the file. The contents stay readable."""

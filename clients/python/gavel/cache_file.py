@@ -3,6 +3,8 @@ import base64
 import contextlib
 import json
 import os
+import re
+import stat
 import tempfile
 import threading
 from collections.abc import Callable
@@ -10,12 +12,16 @@ from typing import Any
 
 from .callbacks import log
 from .config import Entry, Snapshot
+from .errors import GavelError
 
 FORMAT = 1
+# Every library begins the file like this, so a corrupt one can still be recognised.
+_HEAD = re.compile(rb'\{\s*"format":\s*\d+,\s*"prefix":\s*("(?:[^"\\]|\\.)*"),\s*"revision":')
+_INVALID = (ValueError, LookupError, TypeError, RecursionError)
 
 
 class CacheFile:
-    """Logs failures as warnings. It is thread-safe."""
+    """Replaces only an empty file, or a cache of the same prefix. It is thread-safe."""
 
     def __init__(self, path: str | os.PathLike[str], prefix: str) -> None:
         self._path, self._prefix = os.path.abspath(path), prefix
@@ -23,12 +29,10 @@ class CacheFile:
         self._is_closed = self._is_failing = False
 
     def load(self) -> Snapshot | None:
+        saved = self._read_own()
         try:
-            with open(self._path, 'rb') as file:
-                return self._parse(json.load(file))
-        except FileNotFoundError:
-            return None
-        except (OSError, ValueError, LookupError, TypeError, RecursionError) as error:
+            return None if saved is None else self._parse(json.loads(saved))
+        except _INVALID as error:
             log.warning('ignoring the cache file %s: %r', self._path, error)
             return None
 
@@ -43,11 +47,35 @@ class CacheFile:
             try:
                 self._write(current())
                 self._is_failing = False
-            except OSError as error:
+            except (OSError, GavelError) as error:
                 if not self._is_failing:
                     log.warning('cannot write the cache file %s: %s', self._path, error)
                 self._is_failing = True
             return not self._is_failing
+
+    def _read_own(self) -> bytes | None:
+        """Returns None if the file is missing, and raises if it must not be replaced."""
+        try:
+            if stat.S_ISREG(os.stat(self._path).st_mode):
+                with open(self._path, 'rb') as file:
+                    if self._is_own(saved := file.read()):
+                        return saved
+        except FileNotFoundError:
+            return None
+        except OSError as error:
+            raise GavelError('bad-file', f'{self._path} cannot be read: {error.strerror}') from None
+        raise GavelError('bad-file', f'{self._path} is not a cache file of the prefix {self._prefix!r}: '
+                         'choose another path, or remove it')
+
+    def _is_own(self, saved: bytes) -> bool:
+        try:
+            if head := _HEAD.match(saved):
+                return bool(json.loads(head[1]) == self._prefix)
+            if saved.strip():
+                self._parse(json.loads(saved))
+            return True
+        except _INVALID:
+            return False
 
     def _parse(self, document: Any) -> Snapshot:
         if _field(document, 'format', int) != FORMAT:
@@ -67,14 +95,15 @@ class CacheFile:
                    for key, each in sorted(snapshot.items())]
         document = {'format': FORMAT, 'prefix': self._prefix, 'revision': snapshot.revision,
                     'entries': entries}
-        folder, name = os.path.split(self._path)
+        self._read_own()
+        folder, name = os.path.split(target := os.path.realpath(self._path))
         descriptor, temporary = tempfile.mkstemp('.tmp', f'{name}.', folder)
         try:
             with open(descriptor, 'wb') as file:
                 file.write(json.dumps(document, separators=(',', ':')).encode() + b'\n')
                 file.flush()
                 os.fsync(descriptor)
-            os.replace(temporary, self._path)
+            os.replace(temporary, target)
         except BaseException:
             with contextlib.suppress(OSError):
                 os.unlink(temporary)

@@ -1,6 +1,8 @@
 """Calls the program's callbacks and log handlers, which may block, away from the Loops."""
+import asyncio
 import contextlib
 import functools
+import inspect
 import logging
 import threading
 from collections import deque
@@ -15,9 +17,26 @@ log = logging.getLogger('gavel')
 Call = Callable[[], object]
 
 
+def validate_callbacks(can_await: bool = False, **callbacks: object) -> None:
+    """Refuses a function whose body would never run."""
+    for name, callback in callbacks.items():
+        for function in (callback, type(callback).__call__) if callable(callback) else ():
+            if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+                raise TypeError(f'{name} must not be a generator function')
+            if inspect.iscoroutinefunction(function) and not can_await:
+                raise TypeError(f'{name} is a coroutine function, but no event loop runs it: pass a plain '
+                                'function, or pass it as an option to AsyncGavel')
+
+
+def call_fully(callback: Callable[..., object], *arguments: object) -> None:
+    """A plain function may still return a coroutine, as a lambda around a coroutine function does."""
+    if inspect.iscoroutine(result := callback(*arguments)):
+        asyncio.run(result)
+
+
 def call_safely(callback: Callable[..., object], *arguments: object) -> None:
     try:
-        callback(*arguments)
+        call_fully(callback, *arguments)
     except Exception:
         log.exception('a callback raised an exception')
 
@@ -52,7 +71,7 @@ class Dispatcher:
         while has_more:
             for call in self._current():
                 try:
-                    call()
+                    call_fully(call)
                 except BaseException:  # Even SystemExit must not stop the later calls.
                     log.exception('a callback raised an exception')
             has_more = self._finish()

@@ -7,19 +7,22 @@ import re
 import socket
 import ssl
 import time
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from .endpoints import Address, Endpoint
 from .processes import private_sockets
+from .revocation import Tls
 from .scheduling import Stop, poll
 from .slots import share_of_files
 
 T = TypeVar('T')
 # Proxies close an idle request or connection after 30 to 60 s.
 LONGEST_WAIT = 25.0
+# The next address of a name is dialled after this delay (RFC 8305), while the earlier dials go on.
+STAGGER, DIAL_CHECK = 0.25, 0.02
 LONGEST_HEAD = CHUNK = 1 << 16
 _STATUS_LINE = re.compile(r'HTTP/1\.([01]) (\d{3})\b')
 
@@ -59,8 +62,8 @@ def encode_request(method: str, target: str, host: str, headers: dict[str, str],
 class Connection:
     """Carries one request at a time. Every failure of the member or the network raises OSError."""
 
-    def __init__(self, link: socket.socket, tls: ssl.SSLContext | None) -> None:
-        self.tls, self.idle_since, self._link = tls, 0.0, link
+    def __init__(self, link: socket.socket, address: Address, tls: Tls | None) -> None:
+        self.address, self.tls, self.idle_since, self._link = address, tls, 0.0, link
         self._received = bytearray()
         private_sockets.add(link)
 
@@ -68,38 +71,68 @@ class Connection:
         self.close()
 
     @staticmethod
-    async def open(endpoint: Endpoint, tls: ssl.SSLContext | None, limits: Limits) -> 'Connection':
+    async def open(endpoint: Endpoint, tls: Tls | None, limits: Limits) -> 'Connection':
         connection = await Connection._reach(endpoint, tls, limits)
         try:
             if tls:
-                link = tls.wrap_socket(connection._link, server_hostname=endpoint.host,
-                                       do_handshake_on_connect=False)
+                link = tls.context.wrap_socket(connection._link, server_hostname=endpoint.name,
+                                               do_handshake_on_connect=False)
                 private_sockets.add(link)
                 connection._link = link
                 with limits.stop.watching(link):
                     await connection._retry(link.do_handshake, False, limits)
+                tls.check_revocation(link)
         except BaseException:
+            endpoint.demote(connection.address)
             connection.close()
             raise
         return connection
 
     @staticmethod
-    async def _reach(endpoint: Endpoint, tls: ssl.SSLContext | None, limits: Limits) -> 'Connection':
+    async def _reach(endpoint: Endpoint, tls: Tls | None, limits: Limits) -> 'Connection':
         """Connects to the first address that accepts. Another one's refusal would hide a TLS failure."""
-        async def connect(address: Address) -> Connection:
-            connection = Connection(socket.socket(address[0]), tls)
-            try:
-                await connection._connect(address[1], limits)
-            except BaseException:
-                connection.close()
-                raise
-            return connection
+        untried = deque(await endpoint.addresses(limits.stop, limits.seconds()))
+        end, next_at = time.monotonic() + limits.seconds(), 0.0
+        dials: list[Connection] = []
+        failure: OSError = TimeoutError('timed out')
+        try:
+            while untried or dials:
+                if untried and (not dials or time.monotonic() >= next_at):
+                    address, next_at = untried.popleft(), time.monotonic() + STAGGER
+                    try:
+                        dials.append(Connection._dial(address, tls))
+                    except OSError as error:
+                        failure = error
+                        continue
+                # A coroutine can wait for only one socket, so it looks at the others in between.
+                seconds = min(end - time.monotonic(), DIAL_CHECK if untried or dials[1:] else math.inf)
+                with limits.stop.watching(dials[-1]._link), contextlib.suppress(TimeoutError):
+                    await limits.stop.ready(dials[-1]._link, True, seconds)
+                for dial in [each for each in dials if poll({each._link.fileno(): True}, 0)]:
+                    dials.remove(dial)
+                    if not (code := dial._link.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)):
+                        return dial
+                    failure = OSError(code, os.strerror(code))
+                    dial.close()
+                if time.monotonic() >= end:
+                    raise TimeoutError('timed out')
+            raise failure
+        finally:
+            for dial in dials:
+                endpoint.demote(dial.address)
+                dial.close()
 
-        *others, last = await endpoint.addresses(limits.stop, limits.seconds())
-        for address in others:
-            with contextlib.suppress(OSError):
-                return await connect(address)
-        return await connect(last)
+    @staticmethod
+    def _dial(address: Address, tls: Tls | None) -> 'Connection':
+        connection = Connection(link := socket.socket(address[0]), address, tls)
+        link.setblocking(False)
+        if isinstance(address[1], str):
+            link.connect(address[1])  # A Unix socket connects at once, unless its backlog is full.
+        else:
+            link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            with contextlib.suppress(BlockingIOError):
+                link.connect(address[1])
+        return connection
 
     def close(self) -> None:
         self._link.close()
@@ -122,22 +155,6 @@ class Connection:
         if self._received or not (is_sent and is_reusable):
             self.close()
         return answer
-
-    async def _connect(self, address: Any, limits: Limits) -> None:
-        link = self._link
-        link.setblocking(False)
-        is_tcp = not isinstance(address, str)
-        if is_tcp:
-            link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        try:
-            link.connect(address)
-        except BlockingIOError:
-            if not is_tcp:
-                raise  # The backlog of a Unix socket is full, and no connection is in progress.
-            with limits.stop.watching(link):
-                await limits.stop.ready(link, True, limits.seconds())
-            if code := link.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
-                raise OSError(code, os.strerror(code)) from None
 
     async def _retry(self, operation: Callable[[], T], is_write: bool, limits: Limits) -> T:
         while True:
@@ -216,22 +233,22 @@ class Pool:
 
     SPARE = 8  # A member that is not in use keeps this many.
 
-    def __init__(self, members: int) -> None:
-        self._idle: list[deque[Connection]] = [deque() for _ in range(members)]
+    def __init__(self) -> None:
+        self._idle = defaultdict[Endpoint, deque[Connection]](deque)
         self._most = max(share_of_files(8), self.SPARE)
 
-    def take(self, at: int) -> Connection | None:
+    def take(self, at: Endpoint) -> Connection | None:
         with contextlib.suppress(IndexError):
             while True:
                 connection = self._idle[at].pop()
                 if time.monotonic() - connection.idle_since < LONGEST_WAIT and connection.is_open():
                     return connection
                 connection.close()
-        for other in range(len(self._idle)):
+        for other in list(self._idle):
             self.trim(other, self.SPARE)
         return None
 
-    def put(self, at: int, connection: Connection) -> None:
+    def put(self, at: Endpoint, connection: Connection) -> None:
         idle = self._idle[at]
         connection.idle_since = time.monotonic()
         idle.append(connection)
@@ -239,7 +256,7 @@ class Pool:
             while len(idle) > self._most or connection.idle_since - idle[0].idle_since > LONGEST_WAIT:
                 idle.popleft().close()
 
-    def trim(self, at: int, size: int = 0) -> None:
+    def trim(self, at: Endpoint, size: int = 0, idle_before: float = math.inf) -> None:
         with contextlib.suppress(IndexError):
-            while len(self._idle[at]) > size:
+            while len(self._idle[at]) > size and self._idle[at][0].idle_since < idle_before:
                 self._idle[at].popleft().close()

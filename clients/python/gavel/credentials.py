@@ -1,21 +1,24 @@
 """Reads the files with the access token or JWT, certificates and key, which may be renewed at any time."""
 import base64
 import contextlib
+import functools
 import logging
 import os
 import re
 import ssl
-import textwrap
 import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from .callbacks import log_later
+from .environment import variable
 from .errors import GavelError
+from .revocation import CertificateId, Tls, revoked_by
 
 # Credentials that have worked are tried for this long after a 401, because a renewal may be in progress.
 RENEWAL_TIME = 3.0
-_BEGIN = re.compile(r'(?:^|(?<=-----)|(?<=\r))[ \t\ufeff]*-----BEGIN ([^-\r\n]+)-----', re.M)
+_PEM_BLOCK = re.compile(r'^\ufeff?(?P<pem>-----BEGIN (?P<label>[^-\n]+)-----[ \t\r]*\n'
+                        r'(?P<body>(?:(?!-----).*\n)*)-----END (?P=label)-----)[ \t\r]*$', re.M)
 _TOKEN = re.compile(r'gavel_[0-9a-f]{16}_[0-9a-f]{32,128}', re.I)
 _JWT = re.compile(r'[\w=-]+\.[\w=-]+\.[\w=-]+', re.A)
 _JWT_IN_PATH = re.compile(r'eyJ[\w=-]+\.eyJ')
@@ -33,41 +36,42 @@ def _bad_file(path: str, cause: str) -> GavelError:
     return GavelError('bad-file', f'{path} {cause}')
 
 
-def _read_text(path: str, may_be_empty: bool = False) -> str:
+def _read_text(path: str, may_be_empty: bool = False, form: str = 'UTF-8 text') -> str:
     try:
         with open(path, 'rb', buffering=0) as file:
-            saved = file.read()
+            text = file.read().decode('utf-8-sig')
     except OSError as error:
         raise _bad_file(path, f'cannot be read: {error.strerror}') from None
-    # The text begins with ASCII, so a zero byte identifies UTF-16 even without a byte-order mark.
-    is_big = saved.startswith((b'\xfe\xff', b'\0'))
-    is_little = saved.startswith(b'\xff\xfe') or saved[1:2] == b'\0'
-    text = saved.decode('utf-16-be' if is_big else 'utf-16-le' if is_little else 'utf-8', 'replace')
-    if not (text := text.removeprefix('\ufeff')).strip() and not may_be_empty:
+    except UnicodeDecodeError:
+        raise _bad_file(path, f'is not {form}') from None
+    if '\0' in text:
+        raise _bad_file(path, f'is not {form}')
+    if not text.strip() and not may_be_empty:
         raise _bad_file(path, 'is empty')
     return text
 
 
 def _pem_blocks(path: str, text: str, kind: str) -> str:
-    """Returns the blocks whose label ends with `kind`, in the strict form that OpenSSL reads."""
-    blocks = ''
-    for begin in _BEGIN.finditer(text):
-        label, end = begin[1], text.find('-----', begin.end())
-        if end < 0 or not text.startswith(f'-----END {label}-----', end):
-            raise _bad_file(path, f'lacks the END line of a {label} block')
-        if not label.endswith(kind):
-            continue
-        body = ''.join(text[begin.end():end].split())
-        if label.startswith('ENCRYPTED') or ',ENCRYPTED' in body:
-            raise _bad_file(path, 'has a key that is encrypted with a passphrase; store it without one')
-        try:
-            base64.b64decode(body, validate=True)
-        except ValueError:
-            raise _bad_file(path, f'has invalid Base64 in a {label} block') from None
-        blocks += f'-----BEGIN {label}-----\n{textwrap.fill(body, 64)}\n-----END {label}-----\n'
-    if not blocks:
+    """Returns the blocks whose label ends with `kind`."""
+    # OpenSSL silently skips a malformed block, and the ssl module does not say how many it has read.
+    blocks = list(_PEM_BLOCK.finditer(text))
+    if len(blocks) < (expected := max(text.count('-----BEGIN'), text.count('-----END'))):
+        raise _bad_file(path, f'has an incomplete or malformed PEM block (read {len(blocks)} of {expected}); '
+                              'each BEGIN and END must be on its own line, without indentation')
+    wanted = [block for block in blocks if block['label'].endswith(kind)]
+    if not wanted:
         raise _bad_file(path, f'contains no PEM {kind.lower()}')
-    return blocks
+    if any(block['label'].startswith('ENCRYPTED') or ',ENCRYPTED' in block['body'] for block in wanted):
+        raise _bad_file(path, 'has a key that is encrypted with a passphrase; store it without one')
+    return ''.join(block['pem'] + '\n' for block in wanted)
+
+
+def _revoked(path: str, text: str) -> frozenset[CertificateId]:
+    bodies = [block['body'] for block in _PEM_BLOCK.finditer(text) if block['label'].endswith('CRL')]
+    try:
+        return frozenset(each for body in bodies for each in revoked_by(base64.b64decode(body)))
+    except ValueError:
+        raise _bad_file(path, 'contains a corrupt revocation list') from None
 
 
 @contextlib.contextmanager
@@ -77,7 +81,7 @@ def _as_file(pem: str, original: str) -> Iterator[str]:
     if not hasattr(os, 'memfd_create') or not os.path.isdir('/proc/self/fd'):
         yield original
         return
-    with open(os.memfd_create('gavel'), 'w') as file:
+    with open(os.memfd_create('gavel'), 'w', encoding='utf-8') as file:
         file.write(pem)
         file.flush()
         yield f'/proc/self/fd/{file.fileno()}'
@@ -89,7 +93,10 @@ class Credentials:
 
     def __init__(self, token_file: str | None, jwt_file: str | None, ca: str | None, cert: str | None,
                  cert_key: str | None, variables: Mapping[str, str]) -> None:
-        environment, names = variables.get, 'token_file and jwt_file'
+        paths = {'token_file': token_file, 'jwt_file': jwt_file, 'ca': ca, 'cert': cert, 'cert_key': cert_key}
+        if empty := [name for name, path in paths.items() if path == '']:
+            raise ValueError(f'{empty[0]} is empty: pass a path, or omit the option')
+        environment, names = functools.partial(variable, variables), 'token_file and jwt_file'
         if not token_file and not jwt_file:
             token_file, jwt_file = environment('GAVEL_TOKEN_FILE'), environment('GAVEL_JWT_FILE')
             names = 'GAVEL_TOKEN_FILE and GAVEL_JWT_FILE'
@@ -104,8 +111,8 @@ class Credentials:
         self.has_tls = bool(self._ca or self._cert)
         self._token: str | None = None
         self._jwt = ''
-        self._tls: tuple[dict[str, str], ssl.SSLContext] | None = None  # This has the texts of the files.
-        self._has_worked = self._has_warned_of_list = self._has_warned_of_empty_file = False
+        self._tls: tuple[dict[str, str], Tls] | None = None  # This has the texts of the files.
+        self._has_worked = self._has_warned_of_empty_file = False
         self._accepted_token: str | None = None
         self._rejection: tuple[object, float] | None = None  # This says what is rejected, and since when.
 
@@ -145,20 +152,26 @@ class Credentials:
                     raise
         return self._jwt
 
-    def tls(self) -> ssl.SSLContext:
-        """Reads the files, and returns the same context as before unless they have changed."""
+    def tls(self) -> Tls:
+        """Reads the files, and returns the same result as before unless they have changed."""
         try:
             keys = self._key_files()
-            texts = {path: _read_text(path) for path in (self._ca, self._cert, *keys) if path}
+            texts = {path: _read_text(path, form='UTF-8 text in PEM format')
+                     for path in (self._ca, self._cert, *keys) if path}
             if not self._tls or self._tls[0] != texts:
-                self._tls = texts, self._context(texts, keys)
+                context = self._context(texts, keys)
+                revoked = _revoked(self._ca, texts[self._ca]) if self._ca else frozenset()
+                self._tls = texts, Tls(context, revoked)
         except GavelError:
             if not self._tls:
                 raise
         return self._tls[1]
 
-    def is_outdated(self, context: ssl.SSLContext | None) -> bool:
-        return context is not None and self._tls is not None and context is not self._tls[1]
+    def is_anonymous(self) -> bool:
+        return not (self.token_file or self.jwt_file or self._cert)
+
+    def is_outdated(self, tls: Tls | None) -> bool:
+        return tls is not None and self._tls is not None and tls is not self._tls[1]
 
     def record_success(self, token: str | None) -> None:
         self._has_worked, self._accepted_token, self._rejection = True, token, None
@@ -208,12 +221,6 @@ class Credentials:
                     context.load_verify_locations(path)
             except OSError as error:
                 raise _bad_file(self._ca, f'cannot be used: {error}') from None
-            # The ssl module would reject every certificate if a list is overdue, or if a CA has none.
-            has_list = any(begin[1].endswith('CRL') for begin in _BEGIN.finditer(texts[self._ca]))
-            if has_list and not self._has_warned_of_list:
-                self._has_warned_of_list = True
-                log_later(logging.WARNING, '%s contains a revocation list, which this library ignores: it '
-                          'accepts revoked certificates', self._ca)
         if self._cert:
             _load_key_pair(context, self._cert, keys, texts)
         return context

@@ -1,31 +1,23 @@
 """Implements leader election: a lock, and an ephemeral key with the same name."""
-import contextlib
+from collections.abc import Sequence
 
 from .acquiring import Acquire
-from .callbacks import log
 from .config import Entry, Revision
 from .context import Context
-from .errors import GavelError
+from .ephemeral import put_ephemeral
 from .hold import Hold, LockOptions
-from .keys import Keys, WriteOptions, key_target
+from .keys import Keys, WriteOptions
 from .scheduling import Stop
 from .watch import KeyWatch
 
-# The look at the existing key only serves a warning, so it may delay the leader by at most this long.
-LOOK_TIME = 1.0
 
-
-async def campaign(context: Context, name: str, value: object, options: LockOptions, stop: Stop) -> Hold:
+async def campaign(context: Context, name: str, value: object, options: LockOptions,
+                   enclosing: Sequence[Hold], stop: Stop) -> Hold:
     if options.session or options.shared or options.limit:
         raise ValueError('an election cannot use a shared lock or an existing session')
-    hold = await Acquire(context, name, options, stop).run()
+    hold = await Acquire(context, name, options, enclosing, stop).run()
     hold.is_election = True
     try:
-        with contextlib.suppress(GavelError):
-            existing = await Keys(context, stop, LOOK_TIME).read(f'{key_target(name)}?meta=true')
-            if not existing.json().get('session'):
-                log.warning('the election overwrites the ordinary key %s, and deletes it when the term ends',
-                            name)
         await proclaim(hold, value, stop)
         hold.check()
     except BaseException:
@@ -35,7 +27,8 @@ async def campaign(context: Context, name: str, value: object, options: LockOpti
 
 
 async def proclaim(hold: Hold, value: object, stop: Stop) -> int:
-    return await Keys(hold.lease.context, stop).put(hold.names[0], value, WriteOptions(guard=hold))
+    return await put_ephemeral(Keys(hold.lease.context, stop), hold.names[0], value, hold.lease.id,
+                               WriteOptions(guard=hold, if_revision=hold.key_revision))
 
 
 class Observer:

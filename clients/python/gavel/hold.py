@@ -5,9 +5,10 @@ import math
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Protocol
 from urllib.parse import quote
 
+from .arguments import validate_flag, validate_seconds
 from .errors import LockLost, Unavailable
 from .lease import LOST, Lease
 from .loss import Loss, OnLost, validate_on_lost
@@ -30,11 +31,26 @@ class LockOptions:
     session: Session | None = None
 
     def __post_init__(self) -> None:
+        for name in ('timeout', 'ttl', 'lock_delay', 'hold_at_most'):
+            validate_seconds(name, getattr(self, name), is_optional=name in ('timeout', 'ttl'))
+        if self.timeout is not None and self.timeout < 0:
+            raise ValueError('timeout must not be negative: pass 0 to try once, or None for no limit')
+        validate_flag('shared', self.shared)
         if self.session and (self.ttl or self.lock_delay or self.hold_at_most < math.inf):
             raise ValueError('ttl, lock_delay and hold_at_most cannot be used with an existing session')
         if self.session and self.session._lease.is_of_one_lock:
             raise ValueError('this session belongs to a single lock: open a shared one with session()')
         validate_on_lost(self.on_lost)
+
+
+class OpenBlock(Protocol):
+    """Declares the part of a Block that its hold uses."""
+
+    def tell(self) -> float:
+        """Tries to interrupt the block, and returns the seconds until the next try."""
+
+    def record_told(self) -> None:
+        """Reports that the calling thread is about to get LockLost."""
 
 
 class Hold:
@@ -45,7 +61,18 @@ class Hold:
         self.session = options.session or Session(lease)
         self.loss = Loss(options.on_lost, functools.partial(_lock_lost, names))
         self.is_released = self.is_election = False
+        self.key_revision = 0  # This is the revision of an election's latest put.
         self._ends_at = time.monotonic() + options.hold_at_most
+        self._on_lost = options.on_lost
+        self._block: OpenBlock | None = None
+
+    def enter(self, block: OpenBlock, is_async: bool) -> None:
+        """Ties the work of a block to the lock, unless the program has taken that duty."""
+        if self.loss.why:
+            return  # The block will not start.
+        self.loss.exits = self._on_lost in (None, 'exit')
+        if self.loss.exits or (is_async and self._on_lost != 'continue'):
+            self._block = block
 
     def error(self) -> LockLost:
         return _lock_lost(self.names, self.loss.why or 'the lock was released')
@@ -56,6 +83,7 @@ class Hold:
         with self.lease.mutex:
             self._check_deadlines()
             if self.loss.why or self.is_released:
+                self._record_told()
                 raise self.error()
 
     async def confirm(self, stop: Stop) -> None:
@@ -80,7 +108,7 @@ class Hold:
             self._check_deadlines()
             if self.is_released:
                 return not self.loss.why
-            self.is_released = True
+            self.is_released, self._block = True, None
         # Closing a session reports only whether it still held any lock.
         if lease.is_of_one_lock and len(self.names) == 1:
             was_held = await lease.close()
@@ -89,16 +117,10 @@ class Hold:
                 was_held = await lease.release(self.names, self.token)
             finally:  # Otherwise the keep-alives would hold the lock forever after a Ctrl-C.
                 lease.forget(self.names)
-                if lease.is_of_one_lock:
+                if lease.is_of_one_lock or lease.is_closed:
                     await lease.close()
         self.loss.why = self.loss.why or ('' if was_held else 'the lock was revoked')
         return not self.loss.why
-
-    def leave_to_expire(self) -> None:
-        """Ends a hold that has its own session without telling the cluster."""
-        with self.lease.mutex:
-            self.is_released = True
-        self.lease.abandon()
 
     def guard(self) -> str:
         return f'{quote(self.names[0])};token={self.token};session={self.lease.id}'
@@ -110,25 +132,34 @@ class Hold:
             yield
         except LockLost:
             with self.lease.mutex:
-                self.lose('the lock was revoked')
+                self.lose('the lock was revoked', has_passed_on=True)
+                self._record_told()
             raise
 
-    def lose(self, why: str) -> None:
-        if not self.loss.why and not self.is_released:
-            self.lease.record(self.loss, why)
+    def has_block(self) -> bool:
+        return self._block is not None
+
+    def lose(self, why: str, has_passed_on: bool) -> None:
+        if not self.is_released:
+            self.lease.record(self.loss, why, has_passed_on)
 
     def tend(self) -> float:
         if self.is_released:
             return math.inf
         self._check_deadlines()
-        return min(self._ends_at - time.monotonic(), self.loss.enforce())
+        retry = self._block.tell() if self._block and self.loss.why else math.inf
+        return min(self._ends_at - time.monotonic(), self.lease.enforce(self.loss), retry)
+
+    def _record_told(self) -> None:
+        if self._block:
+            self._block.record_told()
 
     def _check_deadlines(self) -> None:
         if not self.loss.why:
             self.lease.check_age()
         if time.monotonic() >= self._ends_at:
             self._ends_at = math.inf
-            self.lose('the lock was held for longer than hold_at_most')
+            self.lose('the lock was held for longer than hold_at_most', has_passed_on=False)
             self.lease.give_up()
 
 

@@ -9,9 +9,11 @@ from datetime import datetime
 from typing import Any
 from urllib.parse import quote
 
+from .arguments import validate_flag, validate_seconds
 from .config import Entry, KeyChange, Outcome, encoded, entry_of
 from .connection import Answer
 from .context import Context
+from .endpoints import Endpoint
 from .errors import GavelError
 from .hold import Hold
 from .members import PATIENCE
@@ -26,7 +28,7 @@ def key_target(key: str) -> str:
     return f'/v1/config/{quote(key)}'
 
 
-def page_request(prefix: str, cursor: str | None, member: int | None) -> Request:
+def page_request(prefix: str, cursor: str | None, member: Endpoint | None) -> Request:
     """Only the member that served the previous page keeps the list's revision readable."""
     target = f'/v1/config?prefix={quote(prefix)}&values=base64&limit=500'
     return Request('GET', f'{target}&cursor={quote(cursor)}' if cursor else target, member=member)
@@ -78,6 +80,7 @@ class Keys:
     """Makes one call. `timeout` limits all its requests together."""
 
     def __init__(self, context: Context, stop: Stop, timeout: float | None = None) -> None:
+        validate_seconds('timeout', timeout, is_optional=True)
         self._context, self._stop = context, stop
         self._deadline = math.inf if timeout is None else time.monotonic() + timeout
 
@@ -91,14 +94,20 @@ class Keys:
 
     async def put(self, key: str, value: object, options: WriteOptions, session: str | None = None,
                   content_type: str | None = None) -> int:
-        if (guard := options.guard) and guard.is_election and key == guard.names[0]:
-            session = session or guard.lease.id  # Otherwise the key would outlive the leader's term.
+        guard = options.guard
+        if term := guard if guard and guard.is_election and key == guard.names[0] else None:
+            session = session or term.lease.id  # Otherwise the key would outlive the leader's term.
         body, own_type = encoded(value)
         request = Request('PUT', key_target(key) + (f'?session={session}' if session else ''), body,
                           {'Content-Type': content_type or own_type})
-        return int((await self._write(request, options))['revision'])
+        request.headers['Keep-Type'] = 'false' if content_type else 'true'
+        revision = int((await self._write(request, options))['revision'])
+        if term:
+            term.key_revision = revision
+        return revision
 
     async def delete(self, key: str, options: WriteOptions, recursive: bool) -> bool:
+        validate_flag('recursive', recursive)
         try:
             await self._write(Request('DELETE', key_target(key) + ('?recursive=true' if recursive else '')),
                               options)
@@ -112,7 +121,11 @@ class Keys:
                        options: WriteOptions) -> Outcome:
         parts = {'if': conditions, 'then': then, 'else': otherwise}
         document = {name: [_encoded_part(each) for each in part] for name, part in parts.items()}
-        answer = await self._write(with_json('POST', '/v1/transactions?values=base64', document), options)
+        request = with_json('POST', '/v1/transactions?values=base64', document)
+        if puts := [each['put'] for each in (*then, *otherwise) if 'put' in each]:
+            keeps = ('false' if 'content_type' in put else 'true' for put in puts)
+            request.headers['Keep-Type'] = ','.join(keeps)
+        answer = await self._write(request, options)
         got: dict[str, Entry | None] = {}
         for item in (result['get'] for result in answer['results'] if 'get' in result):
             # The response to a retry includes only values that are still current.
@@ -174,6 +187,8 @@ class Keys:
         if guard := options.guard:
             guard.check()
             request.headers['Gavel-Lock'] = guard.guard()
+            if len(guard.names) > 1:
+                request.headers['If-Locks-Held'] = str(len(guard.names))
         with guard.heeding_refusals() if guard else contextlib.nullcontext():
             return (await self._context.sequencer.write(request, self._patience(), stop=self._stop)).json()
 

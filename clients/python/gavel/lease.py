@@ -4,25 +4,30 @@ import functools
 import logging
 import math
 import os
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
 from typing import Any, Protocol, TypeVar
 from urllib.parse import quote
 
+from .arguments import validate_seconds
 from .callbacks import in_background, log, log_later
 from .clock import Stamp, duration
 from .connection import Answer
 from .context import Context
+from .endpoints import Endpoint
 from .errors import Cancelled, GavelError, SessionLost
 from .loss import Loss, OnLost, validate_on_lost
 from .request import ATTEMPT, Request, with_json
-from .scheduling import Stop, keeper, watchdog
+from .scheduling import Stop, green_threads, keeper, watchdog
 
 # These fractions of the TTL are measured from when the last confirmed keep-alive was sent.
 DUE, JEOPARDY, LOST, EXIT = 1 / 3, 1 / 2, 3 / 4, 9 / 10
 TTL = 15.0
+# A removed member announces its successors for only a few seconds, so a keep-alive must come by in that time.
+LONGEST_INTERVAL = 5.0
+# A block has this long to unwind if its lock may already have passed on.
+UNWIND = 1.0
 TIDY_PATIENCE = 2.0
 
 
@@ -31,8 +36,11 @@ class HeldLock(Protocol):
     names: list[str]
     token: int
 
-    def lose(self, why: str) -> None:
+    def lose(self, why: str, has_passed_on: bool) -> None:
         """Reports that the lock is lost."""
+
+    def has_block(self) -> bool:
+        """Returns whether a block that the library must stop still runs under the lock."""
 
     def tend(self) -> float:
         """Checks the lock's deadlines, and returns the seconds until the next one."""
@@ -55,16 +63,16 @@ class Lease:
         self.round_trip = round_trip  # This is measured at the opening and at each keep-alive.
         self.is_over = False  # The session was closed, or the cluster reported that it is gone.
         self._confirmed = confirmed
-        self._is_closed = self._has_cut_list = False
+        self.is_closed = self._has_sent_close = False
         self._claims: dict[str, HeldLock | Stop] = {}  # A Stop marks an acquire in progress.
         self._released: dict[str, int] = {}  # An acquire may still receive these tokens.
 
-    async def start(self, member: int | None) -> None:
+    async def start(self, member: Endpoint | None) -> None:
         """`member` has just opened the session, so it is a good choice for the keep-alives."""
         try:
             if self.ttl < 5:
                 log.warning('a TTL of %g s may expire during a leader election', self.ttl)
-            if _has_green_threads():
+            if green_threads():
                 _warn_of_green_threads()
             if member is not None:
                 self.context.keep_alives.current = member
@@ -75,26 +83,24 @@ class Lease:
             raise
 
     async def close(self) -> bool:
-        """Returns False if the session had already expired or been closed by another client."""
-        if not self.abandon():
+        """Returns False if the session had already expired or been closed by another client.
+
+        While blocks still run under its locks, it only stops them. Each release then calls it again."""
+        if self.is_inherited():
             return True
+        with self.mutex:
+            self.is_closed = True
+            self.end('the session was closed', has_passed_on=False)
+            if self._has_sent_close or any(lock.has_block() for lock in self._locks()):
+                return True
+            self._has_sent_close = True
+            self._lose('the session was closed', has_passed_on=True)
         return await self._clean_up(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
 
-    def abandon(self) -> bool:
-        """Ends the session in this process, and leaves it to expire. Returns False if that was done."""
-        if self.is_inherited():
-            return False
-        with self.mutex:
-            if self._is_closed:
-                return False
-            self._is_closed = True
-            self.end('the session was closed')
-        return True
-
-    def end(self, why: str) -> None:
+    def end(self, why: str, has_passed_on: bool = True) -> None:
         with self.mutex:
             self.is_over = True
-            self._lose(why)
+            self._lose(why, has_passed_on)
             for claim in self._claims.values():
                 if isinstance(claim, Stop):
                     claim.interrupt()
@@ -127,12 +133,27 @@ class Lease:
         an unobserved loss still counts."""
         with self.mutex:
             if (age := self.age()) >= LOST:
-                self._lose(f'no keep-alive was confirmed for {age * self.ttl:.1f} s')
+                # After a pause of the process, the work has had no chance to stop yet.
+                self._lose(f'no keep-alive was confirmed for {age * self.ttl:.1f} s', has_passed_on=age >= 1)
 
-    def record(self, loss: Loss, why: str) -> None:
+    def record(self, loss: Loss, why: str, has_passed_on: bool) -> None:
         """Records a loss of the session or one of its locks. The caller must hold `mutex`."""
-        loss.record(why, min(EXIT - self.age(), EXIT - LOST) * self.ttl)
-        self._watching.wake()
+        # Work that was told earlier gets no time beyond its deadline.
+        if has_passed_on and not loss.passed_on and (not loss.why or self._safe_for() > self._unwind()):
+            loss.passed_on = Stamp(self.context.clock)
+            self._watching.wake()
+        if not loss.why:
+            loss.record(why)
+            self._watching.wake()
+
+    def enforce(self, loss: Loss) -> float:
+        return loss.enforce(self._safe_for(), self._unwind()) if loss.why else math.inf
+
+    def _safe_for(self) -> float:
+        return (EXIT - self.age()) * self.ttl
+
+    def _unwind(self) -> float:
+        return min(UNWIND, (EXIT - LOST) * self.ttl)
 
     @contextlib.contextmanager
     def claiming(self, names: list[str], stop: Stop) -> Iterator[None]:
@@ -209,36 +230,49 @@ class Lease:
 
     def _is_in_use(self) -> bool:
         """The program does not know the session of an acquire that is still waiting."""
-        return not self._is_closed and (not self.is_of_one_lock or bool(self._locks()))
+        return not self.is_closed and (not self.is_of_one_lock or bool(self._locks()))
 
-    def _lose(self, why: str) -> None:
+    def _lose(self, why: str, has_passed_on: bool) -> None:
         for lock in self._locks():
-            lock.lose(why)
-        if not self.loss.why and self._is_in_use():
-            self.record(self.loss, why)
-            log_later(logging.WARNING, 'session %s is lost: %s', self.id, why)
+            lock.lose(why, has_passed_on)
+        if self._is_in_use():
+            if not self.loss.why:
+                log_later(logging.WARNING, 'session %s is lost: %s', self.id, why)
+            self.record(self.loss, why, has_passed_on)
 
     async def _keep_alive(self) -> None:
+        interval, is_retry = min(DUE * self.ttl, LONGEST_INTERVAL), False
         with contextlib.suppress(Cancelled):
             while True:
                 # A timer does not advance while the machine is suspended.
-                await self._keeping.pause(min((DUE - self.age()) * self.ttl, 1))
-                if self.age() >= DUE and not await self._renew():
+                await self._keeping.pause(min(interval - self._confirmed.age(), 1))
+                if self._confirmed.age() < interval:
+                    continue
+                limit = self._retry_limit(interval) if is_retry else self.attempt_limit()
+                if is_retry := not await self._renew(limit):
                     await self._keeping.pause(min(self.ttl / 60, 0.5))
 
-    async def _renew(self) -> bool:
+    def _retry_limit(self, interval: float) -> float:
+        """Leaves time for an attempt at each member before the session counts as lost."""
+        if self.age() >= LOST:
+            return self.attempt_limit()
+        share = (LOST * self.ttl - interval - self.attempt_limit()) / max(self.context.directory.size, 3)
+        return min(max(share, 4 * self.round_trip), self.attempt_limit())
+
+    async def _renew(self, limit: float) -> bool:
         members = self.context.keep_alives
         request = Request('POST', f'/v1/sessions/{self.id}/keepalive', is_taken_back=True)
         try:
             with await members.slots.get().take(self._keeping):
                 sent = Stamp(self.context.clock)
-                answer = (await members.attempt(request, self.attempt_limit(), self._keeping)).json()
+                answer = (await members.attempt(request, limit, self._keeping)).json()
         except Cancelled:
             raise
         except (GavelError, ValueError) as error:
             log_later(logging.DEBUG, 'a keep-alive of %s failed: %s', self.id, error)
             if isinstance(error, GavelError) and error.code == 'session-not-found':
-                self.end('the session expired or was closed, or an administrator requested the lock')
+                asked = error.problem.get('asked_to_let_go')
+                self.end(_describe(asked), has_passed_on=asked is None)
             return False
         with self.mutex:
             self.check_age()
@@ -252,26 +286,15 @@ class Lease:
     def _reconcile(self, answer: dict[str, Any]) -> dict[str, int]:
         """Returns the holds that have no local claim. An abandoned request may have been executed."""
         held = {each['name']: each['token'] for each in answer['held']}
-        is_whole, last = len(held) == answer['held_count'], max(held, default='')
-        if not is_whole and not self._has_cut_list:
-            self._has_cut_list = True
-            log_later(logging.WARNING, 'the member lists only %d of the %d locks of session %s, so a forced '
-                      'release may go unnoticed: upgrade the cluster, or use more sessions',
-                      len(held), answer['held_count'], self.id)
-
-        def is_covered(name: str, token: int) -> bool:
-            """The list is sorted, so a cut one is complete up to its last name."""
-            return (is_whole or name <= last) and answer['revision'] >= token
-
         for name, claim in self._claims.items():
             if isinstance(claim, Stop):
                 if name in held:
                     claim.interrupt()  # It may have no request open, or its member may have stalled.
-            elif is_covered(name, claim.token) and held.get(name) != claim.token:
-                claim.lose(f'{name} was revoked')
+            elif answer['revision'] >= claim.token and held.get(name) != claim.token:
+                claim.lose(f'{name} was revoked', has_passed_on=True)
         strays = {name: token for name, token in held.items() if name not in self._claims}
         self._released = {name: token for name, token in self._released.items()
-                          if name in held or name in self._claims or not is_covered(name, token)}
+                          if name in held or name in self._claims or answer['revision'] < token}
         self._record_released(strays)
         return strays
 
@@ -280,7 +303,7 @@ class Lease:
         while True:
             with self.mutex:
                 self.check_age()
-                due = min([math.inf if self._is_closed else self.loss.enforce(),
+                due = min([math.inf if self.is_closed else self.enforce(self.loss),
                            *(lock.tend() for lock in self._locks())])
                 if self.is_over and due == math.inf:
                     return
@@ -295,6 +318,8 @@ class Lease:
 
 async def open_lease(context: Context, ttl: float, patience: float, stop: Stop, *, lock_delay: float = 0,
                      is_of_one_lock: bool = False, name: str | None = None, on_lost: OnLost = None) -> Lease:
+    validate_seconds('ttl', ttl)
+    validate_seconds('lock_delay', lock_delay)
     validate_on_lost(on_lost)
     body = {'name': name or context.session_name(), 'ttl': duration(ttl), 'lock_delay': duration(lock_delay),
             'ends_with_locks': is_of_one_lock}
@@ -333,20 +358,22 @@ def _attempt_limit(ttl: float) -> float:
 
 
 def _opening_limit(context: Context, ttl: float, patience: float) -> float:
-    return min(_attempt_limit(ttl), patience / len(context.members.endpoints))
+    return min(_attempt_limit(ttl), patience / len(context.directory.configured))
 
 
 def _session_lost(id: str, why: str) -> SessionLost:
     return SessionLost('session-lost', f'session {id}: {why}')
 
 
-def _has_green_threads() -> bool:
-    gevent, eventlet = sys.modules.get('gevent.monkey'), sys.modules.get('eventlet.patcher')
-    return bool((gevent and gevent.is_module_patched('threading'))
-                or (eventlet and eventlet.is_monkey_patched('thread')))
+def _describe(asked: dict[str, Any] | None) -> str:
+    if asked is None:
+        return 'the session expired, or was ended by another client'
+    author, identity, reason = (asked.get(name) for name in ('author', 'identity', 'reason'))
+    who = f'{author} ({identity})' if author and identity else author or identity or 'another client'
+    return f'{who} asked the holder to stop' + (f': {reason}' if reason else '')
 
 
 @functools.cache
 def _warn_of_green_threads() -> None:
     log.warning('gevent or eventlet has patched threading: while a greenlet does not yield, no keep-alives '
-                'are sent and on_lost has no effect, even with "exit"; call check() before each step')
+                'are sent and a lost lock cannot stop it; call check() before each step')

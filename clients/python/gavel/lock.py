@@ -5,16 +5,19 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import NoReturn, Self
 
+from .block import Block
 from .callbacks import log
 from .election import proclaim
 from .errors import LockLost
 from .hold import Hold
-from .scheduling import Stop, run
+from .scheduling import run, run_call
 from .session import Session
 
 
 class Lock:
-    """Represents a held lock. It is thread-safe. `with` releases it, and raises LockLost if it was lost."""
+    """Represents a held lock. It is thread-safe.
+
+    `with` releases it at the end, and stops the block with LockLost if it is lost: see Gavel.lock()."""
 
     names: list[str]
     """The names of the locks."""
@@ -41,16 +44,19 @@ class Lock:
             if self._was_entered:
                 raise RuntimeError('a Lock can be entered only once: call lock() for each block')
             self._was_entered = True
+        self._block = Block(self._hold, sys._getframe(1))
         try:
             self.check()
-        except LockLost:
-            self.release()
+        except LockLost as error:
+            self.__exit__(LockLost, error, None)
             raise
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
                  traceback: TracebackType | None) -> None:
-        if not self.release() and error is None:
+        is_own = self._block.end(error)
+        was_held = not self._hold.loss.why if self._block.defer(self.release) else self.release()
+        if is_own or (error is None and not was_held):
             raise self._hold.error()
 
     def acquire(self, *arguments: object, **options: object) -> NoReturn:
@@ -64,7 +70,7 @@ class Lock:
 
     def confirm(self) -> None:
         """Works like check(), but also verifies the fencing token with the cluster."""
-        run(self._hold.confirm(Stop()))
+        run_call(self._hold.confirm)
 
     def release(self) -> bool:
         """Releases the lock. Returns False if it had been lost, and never raises."""
@@ -76,7 +82,9 @@ class Lock:
             self._hold.loss.add_listener(listener)
 
     def guard(self) -> str:
-        """Returns the `Gavel-Lock` header value that makes a write conditional on this lock."""
+        """Returns the `Gavel-Lock` header value that makes a write conditional on this lock.
+
+        For several locks, also send their number as `If-Locks-Held`."""
         return self._hold.guard()
 
 
@@ -85,4 +93,4 @@ class Leadership(Lock):
 
     def proclaim(self, value: object) -> int:
         """Replaces the value of the election's key and returns the revision, or raises LockLost."""
-        return run(proclaim(self._hold, value, Stop()))
+        return run_call(lambda stop: proclaim(self._hold, value, stop))

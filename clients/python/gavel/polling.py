@@ -74,9 +74,6 @@ class Poller:
         request.connect_limit = self._silence
         limit = max(min(wait + self._silence, end - time.monotonic()), 0.05)
         answer = await self._context.members.attempt(request, limit, self._stop)
-        # A member of version 0.2.0 responds even while it is cut off from the others.
-        if answer.headers.get('gavel-leader') == 'none':
-            raise Unavailable('no-leader', 'the member has no leader', 503)
         if request.took < wait + SILENCE / 2:
             self._silence = SILENCE
         self.failure = None

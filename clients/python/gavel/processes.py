@@ -43,24 +43,41 @@ class PerProcess(Generic[T]):
 
 def kill_descendants() -> None:
     """Kills all descendant processes. It does nothing on a platform without Linux's /proc."""
-    stopped: set[int] = set()
-    try:
-        # A killed process would hand its children to init, so the whole tree is stopped first.
-        while found := _children_of({os.getpid(), *stopped}) - stopped:
-            stopped |= found
-            _send(found, signal.SIGSTOP)
-    finally:
-        if stopped:
-            _send(stopped, signal.SIGKILL)
+    kill_trees(_children_of({os.getpid()}))
+
+
+def kill_trees(roots: set[int]) -> None:
+    # A killed process would hand its children to init, so the whole tree is stopped first.
+    if tree := with_descendants(roots, lambda found: _send(found, signal.SIGSTOP)):
+        _send(tree, signal.SIGKILL)
+
+
+def with_descendants(roots: set[int], visit: Callable[[set[int]], object] = lambda _: None) -> set[int]:
+    """`visit` gets each generation before its children are looked up."""
+    tree: set[int] = set()
+    while roots:
+        visit(roots)
+        tree |= roots
+        roots = _children_of(tree) - tree
+    return tree
+
+
+def start_of(pid: int) -> float | None:
+    """Returns the seconds from the boot to the start of the process, or None if it has exited."""
+    has_memory = _status_field(pid, 20)  # A zombie has none.
+    ticks = _status_field(pid, 19) if has_memory else None
+    return ticks and ticks / os.sysconf('SC_CLK_TCK')
 
 
 def _children_of(parents: set[int]) -> set[int]:
-    children = set()
-    for process in Path('/proc').glob('[0-9]*'):
-        with contextlib.suppress(OSError, IndexError):
-            if int((process / 'stat').read_bytes().rpartition(b')')[2].split()[1]) in parents:
-                children.add(int(process.name))
-    return children
+    pids = (int(each.name) for each in Path('/proc').glob('[0-9]*'))
+    return {pid for pid in pids if _status_field(pid, 1) in parents}
+
+
+def _status_field(pid: int, index: int) -> int | None:
+    with contextlib.suppress(OSError, IndexError):
+        return int(Path(f'/proc/{pid}/stat').read_bytes().rpartition(b')')[2].split()[index])
+    return None
 
 
 def _send(processes: set[int], number: int) -> None:

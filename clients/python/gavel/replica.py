@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from typing import Literal
 
+from .arguments import validate_seconds
 from .cache_file import CacheFile
 from .callbacks import Call, Dispatcher, in_background, log, log_later
 from .clock import Stamp
@@ -43,7 +44,8 @@ class Replica:
         # States have their own dispatcher, because a blocked on_change is one cause of `stale`.
         self._changes, self._states = dispatcher(), dispatcher()
         self._following, self._monitoring, self._saving = Stop(), Stop(), Stop()
-        self._watch = Watch(context, prefix, self._following, patience=math.inf, is_for_cache=True)
+        self._watch = Watch(context, prefix, self._following, patience=math.inf, is_for_cache=True,
+                            logs_outages=False)
         self._first_load: Future[None] = Future()
         self._is_open = self._is_stopped = self._is_loaded = self._has_unsaved_changes = False
         self._covers: Stamp | None = None
@@ -70,13 +72,15 @@ class Replica:
 
     async def open(self, timeout: float, stop: Stop) -> None:
         try:
+            validate_seconds('timeout', timeout)
             stored = await stop.result(in_thread(self._file.load)) if self._file else None
             in_background(self._follow())
             try:
                 await stop.result(self._first_load, min(timeout, math.inf if stored is None else FILE_WAIT))
-            except (TimeoutError, GavelError):
+            except (TimeoutError, GavelError) as error:
                 stop.check()
-                if stored is None:
+                # A cache with an invalid prefix would stay stale forever.
+                if stored is None or (isinstance(error, GavelError) and error.status == 400):
                     raise as_final(self._cause() or Unavailable(
                         'unreachable', f'the prefix {self._prefix!r} was not loaded in time')) from None
                 self.contents.apply(stored.revision, self.contents.difference(stored))
@@ -103,6 +107,7 @@ class Replica:
         return None
 
     async def wait_for(self, revision: int, timeout: float | None, stop: Stop) -> None:
+        validate_seconds('timeout', timeout, is_optional=True)
         end = time.monotonic() + (math.inf if timeout is None else timeout)
         self._waiters.add(stop)
         try:

@@ -3,6 +3,8 @@ import json
 import math
 from dataclasses import dataclass, field
 
+from .endpoints import Address, Endpoint
+
 ATTEMPT = 5.0
 CONNECT = 2.0
 
@@ -20,9 +22,12 @@ class Request:
     is_taken_back: bool = False
     # The client abandons this request early, so the lack of a response says nothing about the member.
     is_brief: bool = False
-    member: int | None = None  # This member gets the next attempt. It is the one that responded last.
+    is_queued: bool = False  # A healthy member may be silent for as long as this request is open.
+    member: Endpoint | None = None  # This member gets the next attempt. It is the one that responded last.
+    address: Address | None = None  # The latest attempt was sent to this address, if it was sent.
     attempts: int = 0  # This many attempts may have reached a member.
     rejections: int = 0  # This many attempts certainly were not executed.
+    began: float = 0  # This is the monotonic time at which the latest attempt began.
     took: float = 0  # This is the duration of the attempt that got a response.
     revision: int = 0  # This is the Gavel-Revision of the latest response.
 

@@ -23,6 +23,7 @@ from .errors import Cancelled
 from .processes import PerProcess, private_sockets
 
 T = TypeVar('T')
+W = TypeVar('W')
 Work = Coroutine[Any, Any, T]
 # A threading.Event cannot wake a thread that waits for a socket, so it is checked this often.
 EVENT_CHECK = 0.05
@@ -30,10 +31,21 @@ LONGEST_SLEEP = 3600.0
 # The thread of a Loop exits when it has had no coroutine for this long.
 LINGER = 1.0
 _loop_threads = PerProcess[set[int]](set)
+# This maps a thread to the call of the program in which it is blocked. A clean-up is not listed.
+open_calls: dict[int, 'Stop'] = {}
 
 
 def is_on_loop() -> bool:
     return threading.get_ident() in _loop_threads.get()
+
+
+def green_threads() -> str | None:
+    """Returns the name of the library that has replaced threads with greenlets."""
+    if (gevent := sys.modules.get('gevent.monkey')) and gevent.is_module_patched('threading'):
+        return 'gevent'
+    if (eventlet := sys.modules.get('eventlet.patcher')) and eventlet.is_monkey_patched('thread'):
+        return 'eventlet'
+    return None
 
 
 def run(work: Work[T]) -> T:
@@ -50,6 +62,12 @@ def run(work: Work[T]) -> T:
         if was_on_loop:
             _loop_threads.get().add(threading.get_ident())
     raise RuntimeError('a blocking call was suspended')
+
+
+def run_call(work: Callable[['Stop'], Work[T]], stop: 'Stop | None' = None) -> T:
+    """Runs a call of the program on its thread. The loss of an enclosing block's lock ends it."""
+    stop = stop or Stop()
+    return stop.as_open_call(run, work(stop))
 
 
 def poll(sockets: dict[int, bool], seconds: float) -> list[int]:
@@ -79,11 +97,32 @@ class Stop:
         self._waker: Callable[[], object] | None = None
         self._mutex = threading.RLock()
         self._socket: socket.socket | None = None
+        self._cause: Callable[[], Exception] | None = None
 
     def set(self) -> None:
         """Cancels the current request and all later ones."""
         self._is_set = True
         self.interrupt()
+
+    def clear(self) -> None:
+        self._is_set = False
+
+    def fail_open_call(self, cause: Callable[[], Exception]) -> None:
+        """Makes the open call raise `cause()`. Later calls are not affected."""
+        self._cause = self._cause or cause
+        self.interrupt()
+
+    def as_open_call(self, wait: Callable[[W], T], argument: W) -> T:
+        thread, self._cause = threading.get_ident(), None
+        try:
+            open_calls[thread] = self
+            return wait(argument)
+        except Cancelled:
+            if self._cause:
+                raise self._cause() from None
+            raise
+        finally:
+            open_calls.pop(thread, None)
 
     def interrupt(self) -> None:
         """Aborts only the current request, as a broken connection would, or ends the current pause."""
@@ -100,7 +139,7 @@ class Stop:
             waker()
 
     def is_set(self) -> bool:
-        return self._is_set or (self._event is not None and self._event.is_set())
+        return self._is_set or bool(self._cause) or (self._event is not None and self._event.is_set())
 
     def check(self) -> None:
         if self.is_set():
@@ -321,10 +360,9 @@ def call_in_background(work: Callable[[Stop], Work[T]], undo: Callable[[], objec
         return run(work(stop))
     future = background.get().spawn(work(stop))
     try:
-        future.exception()
+        return stop.as_open_call(future.result, None)
     except BaseException:
         stop.set()
         if future.exception() is None and undo:
             undo()
         raise
-    return future.result()

@@ -47,5 +47,6 @@ class Session:
     def close(self) -> bool:
         """Closes the session, which releases its locks and deletes its ephemeral keys.
 
+        Blocks that still run under its locks are stopped first, and the last one completes the close.
         Returns False if it had already expired or been closed by another client. It never raises."""
         return run(self._lease.close())

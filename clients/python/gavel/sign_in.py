@@ -127,18 +127,22 @@ class SignIn:
                           'expires: %s', error)
             return token
 
+    async def _present(self, send: Send, jwt: str, limit: float, stop: Stop) -> Answer:
+        """The current token marks the sign-in as a renewal, which the limit on tokens does not refuse."""
+        request = with_json('POST', '/v1/access/sign-in', {'jwt': jwt})
+        if token := self._usable():
+            request.headers['Authorization'] = f'Bearer {token.text}'
+        return await send(request, limit, stop)
+
     async def _exchange(self, send: Send, jwt: str, limit: float, stop: Stop) -> _Token:
         requested = Stamp(self._clock)
         try:
-            answer = await send(with_json('POST', '/v1/access/sign-in', {'jwt': jwt}), limit, stop)
+            answer = await self._present(send, jwt, limit, stop)
         except GavelError as error:
             if not error.status:
                 raise
-            code, detail = error.code, error.detail
-            if error.status == 404:
-                code, detail = 'needs-level', 'the member is older than Gavel 0.3.0: upgrade the cluster'
-            raise type(error)(code, f'cannot sign in with {self._credentials.jwt_file}: {detail}',
-                              error.status, error.problem) from None
+            detail = f'cannot sign in with {self._credentials.jwt_file}: {error.detail}'
+            raise type(error)(error.code, detail, error.status, error.problem) from None
         try:
             issued = answer.json()
             lifetime = sum(float(number) * _UNITS[unit]

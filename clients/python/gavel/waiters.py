@@ -9,7 +9,7 @@ import itertools
 import math
 import time
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from .connection import Answer
 from .errors import Unavailable
@@ -42,7 +42,8 @@ class Waiter:
             self._stop.interrupt()
         self._stop.wake()
 
-    async def send(self, members: Members, request: Request, end: float, round_trip: float) -> Answer:
+    async def send(self, members: Members, request_of: Callable[[], Request], end: float,
+                   round_trip: float) -> Answer:
         """Works like Members.attempt(), but may first wait until the monotonic time `end` for its turn."""
         def limit(most: float) -> float:
             return max(min(most, end - time.monotonic()), 0.01)
@@ -53,7 +54,7 @@ class Waiter:
         while not (self.is_seated or self._is_interrupted()) and time.monotonic() < due():
             await self._stop.pause(due() - time.monotonic())
         is_expected, self._interruptions = self._is_interrupted(), self._stop.interruptions
-        self._renewed_at = -math.inf
+        request, self._renewed_at = request_of(), -math.inf
         if self.is_seated:
             self._request = request
             try:

@@ -6,7 +6,7 @@ from urllib.parse import quote
 
 from .clock import Stamp, duration
 from .config import Change, Reset, Revision, entry_of
-from .context import OLD_CLUSTER_TIME, Context
+from .context import Context
 from .errors import GavelError
 from .keys import entry_from, key_target, page_request
 from .members import PATIENCE
@@ -33,11 +33,11 @@ class Watch:
 
     def __init__(self, context: Context, name: str, stop: Stop, *, since: str | None = None,
                  on_contact: OnContact | None = None, patience: float = PATIENCE,
-                 is_for_cache: bool = False) -> None:
+                 is_for_cache: bool = False, logs_outages: bool = True) -> None:
         """`patience` limits the first request, so that a wrong address does not look like an idle watch.
 
-        A cache needs the rights for its whole prefix, and has its own warning for an outage."""
-        self.poller = Poller(context, name, stop, on_contact, logs_outages=not is_for_cache)
+        A cache needs the rights for its whole prefix."""
+        self.poller = Poller(context, name, stop, on_contact, logs_outages)
         self._context, self._name, self._stop, self._is_for_cache = context, name, stop, is_for_cache
         self._position, self._reason = since, 'start'
         self._patience = patience
@@ -66,29 +66,17 @@ class Watch:
 
     async def _changes(self, position: str) -> Batch:
         wait = POLL if self._is_current else 0
-        barrier, covers = await self._barrier()
-        reply, is_linearizable = await self._poll(f'&since={quote(position)}', wait)
+        reply = await self._poll(f'&since={quote(position)}', wait)
         page = reply.answer.json()
         self._position = page['position']
         revision, _, history = page['position'].partition('.')
-        if is_linearizable or not self._is_for_cache:
-            self._is_current, covers = not page.get('more'), reply.sent
-        else:
-            self._is_current = covers is not None and int(revision) >= barrier
+        self._is_current = not page.get('more')
         return Batch(None, _revisions(page['events'], history), int(revision),
-                     covers if self._is_current else None)
-
-    async def _barrier(self) -> tuple[int, Stamp | None]:
-        """Version 0.2.0 has no linearizable polls. A poll is as current once it has reached this read."""
-        if not self._is_for_cache or self._context.clock() >= self._context.plain_polls_until:
-            return 0, None
-        request = Request('GET', f'/v1/config?prefix={quote(self._name)}&keys_only=true&limit=1')
-        reply = await self.poller.send(lambda _: request)
-        return reply.answer.json()['revision'], reply.sent
+                     reply.sent if self._is_current else None)
 
     async def _snapshot(self) -> Batch:
         """Reads all pages before it returns any, so that a slow consumer cannot outlast the revision."""
-        reply, _ = await self._poll('', 0)
+        reply = await self._poll('', 0)
         history = reply.answer.json()['position'].partition('.')[2]
         revision, pages = await self._read()
         self._position = f'{revision}.{history}'
@@ -106,26 +94,13 @@ class Watch:
                 return page['revision'], pages
             request = page_request(self._name, page['next_cursor'], request.member)
 
-    async def _poll(self, since: str, wait: float) -> tuple[Reply, bool]:
-        """Also returns whether the poll was linearizable. Version 0.2.0 rejects that parameter."""
-        async def send(more: str) -> Reply:
-            target = f'/v1/watch?{self._PARAMETER}={quote(self._name)}&values=base64{since}{more}'
-            reply = await self.poller.send(lambda wait: Request('GET', f'{target}&wait={duration(wait)}'),
-                                           wait, self._patience)
-            self._patience = math.inf
-            return self._checked(reply)
-
-        context = self._context
-        if context.clock() < context.plain_polls_until:
-            return await send(''), False
-        try:
-            return await send('&consistency=linearizable'), True
-        except GavelError as error:
-            if error.status != 400:
-                raise
-        reply = await send('')
-        context.plain_polls_until = context.clock() + OLD_CLUSTER_TIME
-        return reply, False
+    async def _poll(self, since: str, wait: float) -> Reply:
+        target = (f'/v1/watch?{self._PARAMETER}={quote(self._name)}&values=base64{since}'
+                  '&consistency=linearizable')
+        reply = await self.poller.send(lambda wait: Request('GET', f'{target}&wait={duration(wait)}'),
+                                       wait, self._patience)
+        self._patience = math.inf
+        return self._checked(reply)
 
     def _checked(self, reply: Reply) -> Reply:
         if self._is_for_cache and 'gavel-partial' in reply.answer.headers:

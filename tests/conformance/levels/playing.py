@@ -1,5 +1,6 @@
 """Generates and plays scripts, and finds where the outputs of two players differ (see README.md)."""
 import lzma
+import shutil
 import subprocess
 from collections.abc import Iterable
 from itertools import zip_longest
@@ -30,10 +31,11 @@ def played(player: Path, lines: list[str]) -> list[str]:
 
 
 def in_words(line: str) -> str:
-    if not line.startswith('entry '):
+    """Shows an entry's fields by their numbers in proto/entry_fields.h, if protoc is installed."""
+    if not line.startswith('entry ') or not shutil.which('protoc'):
         return line
-    decoded = subprocess.run(['protoc', '--decode=gavel.schema.Entry', 'proto/entry.proto'], cwd=ROOT,
-                             input=bytes.fromhex(line.split()[1]), capture_output=True)
+    decoded = subprocess.run(['protoc', '--decode_raw'], input=bytes.fromhex(line.split()[1]),
+                             capture_output=True)
     return ' '.join(decoded.stdout.decode().split()) or line
 
 

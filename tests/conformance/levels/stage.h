@@ -1,19 +1,18 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "proto/codec.h"
 #include "statemachine/limits.h"
 #include "statemachine/state.h"
 #include "statemachine/types.h"
-#if __has_include("statemachine/keys/long_names.h")
-#include "statemachine/keys/long_names.h"
-#endif
 
 // This header holds what gavel-draw and gavel-play must agree on. It must compile with the sources
 // of every level.
@@ -97,15 +96,45 @@ void for_each_sequence_limit(Visit visit) {
     }
 }
 
+// Returns whether a command, or a part of one, has a name that only level 8 allows.
+template <class Part>
+bool has_long_name(const Part& part) {
+    constexpr std::size_t bytes_max = 400;
+    const auto any_in = [](const auto& parts) {
+        return std::ranges::any_of(parts, [](const auto& one) { return has_long_name(one); });
+    };
+    if constexpr (requires { part.valueless_by_exception(); }) {
+        return std::visit([](const auto& held) { return has_long_name(held); }, part);
+    } else if constexpr (requires { part.compares; }) {
+        return any_in(part.compares) || any_in(part.then) || any_in(part.otherwise);
+    } else if constexpr (requires { part.operations; }) {
+        return any_in(part.operations);
+    } else if constexpr (requires { part.change; }) {
+        return has_long_name(part.change);
+    } else if constexpr (requires { part.policy.rules; }) {
+        return any_in(part.policy.rules);
+    } else if constexpr (requires { part.key; }) {
+        return part.key.size() > bytes_max;
+    } else if constexpr (requires { part.prefix; }) {
+        return part.prefix.size() > bytes_max;
+    } else if constexpr (requires { part.target; }) {
+        return part.target.size() > bytes_max;
+    } else if constexpr (requires { part.realm; } || requires { part.kind; }) {
+        return part.name.size() > bytes_max;
+    } else {
+        return false;
+    }
+}
+
 // The recordings of levels 1 to 7 have key names of 401 bytes, which their programs cannot decode.
-// This build must reject them as long as the state has such a level.
-inline auto decode_for([[maybe_unused]] const statemachine::Globals& globals,
-                       const std::string& bytes) {
+// No log of those levels contains one, so only the player has to reject them.
+template <class Globals>
+auto decode_for([[maybe_unused]] const Globals& globals, const std::string& bytes) {
     auto entry = proto::decode_entry(bytes);
-#if __has_include("statemachine/keys/long_names.h")
-    if (entry && statemachine::has_long_key_name(entry->command))
-        entry = proto::decode_entry(bytes, globals.level);
-#endif
+    if constexpr (requires { globals.level; }) {
+        if (entry && globals.level < 8 && has_long_name(entry->command))
+            entry = make_error_code(boost::system::errc::bad_message);
+    }
     return entry;
 }
 

@@ -11,8 +11,10 @@ BODIES: dict[str, object] = {
     'setQuota': {'keys': 9}, 'setQuotaOfPrefix': {'keys': 9}, 'replaceVoters': {'voters': [1, 2]},
     'addMember': {'name': 'n9', 'peer_address': '127.0.0.1:1'}, 'createToken': {'identity': 'x'},
     'updateMember': {'peer_address': '127.0.0.1:1'}, 'inviteMember': {'name': 'n9'},
-    'setIssuer': {'issuer': 'https://issuer.example', 'audience': 'gavel', 'keys': {'keys': [
-        {'kty': 'OKP', 'crv': 'Ed25519', 'x': '11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo'}]}}}
+    'setIssuer': {'issuer': 'https://issuer.example', 'audience': 'gavel',
+                  'rules': [{'identity': 'job-${sub}'}],
+                  'keys': {'keys': [{'kty': 'OKP', 'crv': 'Ed25519',
+                                     'x': '11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo'}]}}}
 QUERIES = {'releaseLock': '?token=1', 'getHistory': '?key=x', 'eraseHistory': '?key=x',
            'watch': '?prefix=&wait=25s', 'streamEvents': '?prefix=',
            'explainAccess': '?identity=socket&realm=config&verb=read'}

@@ -30,7 +30,7 @@ def test_audit_records_name_the_identity_and_the_action_and_hold_no_secret(run: 
         app.call('PUT', 'config/app/a', 'the-value', X_Request_Id='wrote', X_Forwarded_For='192.0.2.7')
         app.ask('PUT', 'config/b', 'the-value', X_Request_Id='refused')
         assert cluster.anonymous.ask('GET', 'backup?nonsense', X_Request_Id='malformed').status == 400
-        cluster.root.call('PUT', 'access/policies/p', {}, X_Request_Id='acted')
+        cluster.root.call('PUT', 'access/policies/p', {'rules': [{'members': 'read'}]}, X_Request_Id='acted')
         told = [line_of(file, each) for each in ('wrote', 'refused', 'acted')]
         assert [(each['event'], each['identity'], each['status']) for each in told] == [
             ('write', 'app', 201), ('refusal', 'app', 403), ('operator', 'socket', 201)]
@@ -73,13 +73,13 @@ def test_a_sign_in_and_the_requests_after_it_are_audited_with_issuer_and_subject
             assert secret not in file.read_text()
 
 
-def test_an_unwritable_audit_log_raises_an_alarm_and_stops_writes_if_it_is_required(run: Run) -> None:
+def test_an_unwritable_audit_log_raises_an_alarm_and_stops_writes_by_default(run: Run) -> None:
     with AccessCluster(run, options=['--audit-writes=true']) as cluster:
         lenient, strict, _ = cluster.members
         for member in lenient, strict:
             (member.volume / 'audits').mkdir()
             member.options.append(f'--audit-file={member.volume}/audits/audit')
-        strict.options.append('--audit-required=true')
+        lenient.options.append('--audit-required=false')
         cluster.deny_by_default()
         app = cluster.enrol('app', ALL_KEYS)
         for member in lenient, strict:
@@ -98,13 +98,28 @@ def test_an_unwritable_audit_log_raises_an_alarm_and_stops_writes_if_it_is_requi
 
 
 def test_a_required_audit_fails_when_the_log_is_unwritable(run: Run) -> None:
-    with AccessCluster(run, 1, ['--audit-required=true']) as cluster:
+    with AccessCluster(run, 1) as cluster:
         member = cluster.members[0]
         kept, member.log_file = member.log_file, Path('/dev/full')
         member.start()
         member.log_file = kept
         cluster.start()
         assert cluster.root.ask('POST', 'access/enable').json()['code'] == 'audit-failed'
+
+
+def test_a_flood_of_denials_leaves_the_log_to_other_records(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        member = cluster.members[0]
+        cluster.deny_by_default()
+        for _ in range(1010):
+            assert cluster.anonymous.ask('GET', 'config/a').status == 403
+
+        cluster.root.call('PUT', 'config/a', 1, X_Request_Id='acted')
+
+        await_that('the write is audited', lambda: 'request_id=acted' in member.log())
+        assert member.log().count('event=refusal') == 1000
+        alarms = {each['code']: each['values'] for each in cluster.status(member)['active_alarms']}
+        assert alarms['audit-records-lost']['count'] >= 10
 
 
 def test_a_shutdown_waits_for_the_reader_of_a_pipe_or_reports_lost_records(run: Run) -> None:

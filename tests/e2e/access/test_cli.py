@@ -7,7 +7,6 @@ import pytest
 
 from support.access import ALL_KEYS, ALL_LOCKS, AccessCluster, socket_of
 from support.asking import await_that
-from support.jwt import JwtIssuer
 from support.run import Run
 
 
@@ -59,13 +58,15 @@ def test_status_and_top_report_access_control(run: Run) -> None:
         assert cluster.status(cluster.members[0])['access']['refusals'] == 4
 
 
-def test_a_token_file_is_read_in_any_common_encoding_and_no_message_holds_a_token(run: Run) -> None:
+def test_a_token_file_is_read_as_utf_8_and_no_message_holds_a_token(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         cluster.deny_by_default()
         token, file = cluster.enrol('app', ALL_KEYS).token, cluster.folder / 'token'
-        for encoding in 'utf-8', 'utf-8-sig', 'utf-16':
+        for encoding in 'utf-8', 'utf-8-sig':
             file.write_bytes(f' {token} \r\n\r\n'.encode(encoding))
             cluster.gavel('--token-file token ls')
+        file.write_text(token, 'utf-16')
+        assert 'is not UTF-8 text' in cluster.gavel('--token-file token ls', 125)
         secret = token.split('_')[2]
         for text in '', token[:-1], f'{token}\n{token}', 2_000_000 * 'x':
             file.write_text(text)
@@ -141,6 +142,7 @@ def test_a_command_is_stopped_at_the_next_keep_alive_after_its_identity_loses_ac
         cluster.deny_by_default()
         (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
         (cluster.folder / 'job').write_text(
+            'unset GAVEL_TOKEN_FILE\n'
             f'gavel --endpoint unix:{socket_of(cluster.members[0])} identity set app --no-policies --now\n'
             'sleep 60')
         told = cluster.gavel('--token-file token lock a --ttl 6s -- sh job', 122)
@@ -151,9 +153,9 @@ def test_a_holder_that_has_lost_its_permission_still_detects_a_broken_lock(run: 
     with AccessCluster(run, 1) as cluster:
         cluster.deny_by_default()
         (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
-        sudo = f'gavel --endpoint unix:{socket_of(cluster.members[0])}'
+        sudo = f'env -u GAVEL_TOKEN_FILE gavel --endpoint unix:{socket_of(cluster.members[0])}'
         (cluster.folder / 'job').write_text(
-            f'{sudo} identity set app --no-policies && {sudo} locks break a --reason hangs')
+            f'{sudo} identity set app --no-policies && {sudo} locks break a --reason hangs --immediately')
         cluster.gavel('--token-file token lock a -- sh job', 122)
 
 
@@ -205,27 +207,3 @@ def test_a_token_is_rotated_in_its_file_which_keeps_its_permissions(run: Run) ->
         assert 'unauthenticated' in cluster.gavel('--token-file token ls', 125)
         assert cluster.gavel('--token-file next token rotate --file -').startswith('gavel_')
         assert '--token-file' in cluster.gavel('sudo token rotate', 125)
-
-
-def test_members_of_0_2_0_serve_the_old_commands_and_the_new_ones_ask_for_an_upgrade(run: Run) -> None:
-    with AccessCluster(run, level=7) as cluster:
-        cluster.start()
-        await_that('the level has risen', lambda: cluster.status(cluster.members[0])['format_level'] == 7)
-        for line in ('access enable', 'identity set anonymous --no-policies',
-                     'policy set app --config a=read', 'policy set app --config b=read',
-                     'identity set app --policy app --limit rate=90', 'token create app --file token',
-                     'token ls'):
-            cluster.gavel(f'sudo {line}')
-        assert 'rate=90' in cluster.gavel('sudo identity ls')
-        assert cluster.gavel('--token-file token access status -o value') == 'app\n'
-
-        JwtIssuer(cluster.folder).write_jwt(cluster.folder / 'jwt')
-        token = (cluster.folder / 'token').read_text()
-        for line in ('--jwt-file jwt ls', '--jwt-file jwt watch a', '--token-file token token rotate',
-                     'sudo issuer ls', 'sudo issuer set ci --audience gavel', 'sudo issuer rm ci',
-                     'sudo identity usage app', 'sudo policy set app --limit rate=1',
-                     'sudo policy set app --config ${identity}/=read'):
-            assert 'upgrade' in cluster.gavel(line, 125), line
-        assert 'malformed-body: locks' in cluster.gavel('sudo identity set app --limit locks=1', 125)
-        assert (cluster.folder / 'token').read_text() == token
-        assert 'config b=read' in cluster.gavel('sudo policy ls')

@@ -45,14 +45,14 @@ def test_enabling_access_control_loses_no_write_and_no_lock(run: Run) -> None:
             for writer in writers:
                 writer.token = app.token
             let_them_write()
+            holder.communicate(timeout=60)
+            assert holder.returncode == 0 and not app.call('GET', 'locks/held')['holders']
             cluster.restrict_anonymous()
             let_them_write()
             assert cluster.anonymous.ask('GET', 'config/0').status == 403
-            for caller in app, cluster.anonymous:
-                assert caller.ask('POST', f'sessions/{session}/keepalive').ok
+            assert cluster.anonymous.ask('POST', f'sessions/{session}/keepalive').status == 403
+            assert app.ask('POST', f'sessions/{session}/keepalive').ok
             assert app.call('DELETE', f'locks/kept?session={session}')['released']
-            holder.communicate(timeout=60)
-            assert holder.returncode == 0 and not app.call('GET', 'locks/held')['holders']
         finally:
             done.set()
             holder.kill()

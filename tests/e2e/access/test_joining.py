@@ -1,6 +1,7 @@
 """A cluster can deny access from its bootstrap on, and joining members need join tokens."""
 import os
 import secrets
+import shutil
 
 import pytest
 
@@ -37,6 +38,42 @@ def test_a_cluster_can_bootstrap_with_access_denied_and_one_administrator(run: R
         cluster.members[2].stop()
         cluster.start()
         assert Caller(cluster.members[2], token).call('GET', 'access')['operator']
+
+
+def test_a_closed_single_member_is_reinitialised_only_until_it_is_used(run: Run) -> None:
+    with AccessCluster(run, 1, ['--require-access=true']) as cluster:
+        member = cluster.members[0]
+        member.set_option('initial-cluster', None)
+        for name in 'first', 'second':
+            cluster.stop()
+            member.set_option('name', name)
+            cluster.start()
+            assert cluster.status(member)['name'] == name
+        cluster.root.call('PUT', 'access/policies/everything', {'rules': []})
+        cluster.stop()
+
+        member.set_option('name', 'third')
+        member.start()
+
+        assert member.wait() == 1
+
+
+def test_a_single_member_rejects_a_peer_that_it_has_not_added(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        alone = cluster.members[0]
+        cluster.start()
+        await_that('the level has risen', lambda: cluster.status(alone)['format_level'] == NEWEST)
+        cluster.stop()
+        shutil.copytree(alone.directory, cluster.folder / 'copy')
+        stranger = cluster.add('learner')
+        cluster.start()
+        cluster.stop()
+        alone.set_option('data-dir', str(cluster.folder / 'copy'))
+
+        alone.start()
+        stranger.start()
+
+        await_that('it is rejected', lambda: 'has not joined this single-member cluster' in alone.log())
 
 
 def test_an_initial_cluster_never_joins_a_single_member_with_the_same_first_token(run: Run) -> None:

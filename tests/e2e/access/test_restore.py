@@ -11,7 +11,7 @@ def test_a_restore_requires_a_choice_between_keeping_and_resetting_access(run: R
         cluster.deny_by_default()
         fired = cluster.enrol('fired', ALL_KEYS)
         fired.call('PUT', 'config/a', 1)
-        cluster.root.call('PUT', 'access/policies/again', {}, Idempotency_Key='k')
+        cluster.root.call('PUT', 'access/policies/again', {'rules': [ALL_KEYS]}, Idempotency_Key='k')
         cluster.gavel('sudo backup backup')
         cluster.revoke(fired)
         cluster.stop()
@@ -29,7 +29,7 @@ def test_a_restore_requires_a_choice_between_keeping_and_resetting_access(run: R
             cluster.members = [member]
             cluster.start()
             assert fired.at(member).ask('GET', 'config/a').status == status
-            cluster.root.call('PUT', 'access/policies/again', {}, Idempotency_Key='k')
+            cluster.root.call('PUT', 'access/policies/again', {'rules': [ALL_KEYS]}, Idempotency_Key='k')
             assert cluster.root.ask('GET', 'access/policies/again').ok
             assert cluster.anonymous.ask('GET', 'config/a').status == 403
             assert cluster.root.call('GET', 'config/a') == 1

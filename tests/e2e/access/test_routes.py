@@ -8,7 +8,6 @@ import pytest
 
 from e2e.access.operations import expect_all_refused, guarded_operations
 from support.access import ALL_KEYS, ALL_LOCKS, AccessCluster, Caller
-from support.asking import await_that
 from support.run import Run
 
 APP = {'config': 'app/', 'allow': ['read', 'write']}
@@ -128,39 +127,46 @@ def test_lists_omit_entries_that_the_caller_may_not_read(run: Run) -> None:
 def test_a_rejected_acquire_names_the_holder_only_to_a_caller_that_may_read_the_lock(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.deny_by_default()
-        blind, seeing = cluster.enrol('blind', {'locks': '', 'allow': ['acquire']}), cluster.enrol(
+        blind, seeing = cluster.enrol('blind', {'locks': '*', 'allow': ['acquire']}), cluster.enrol(
             'seeing', ALL_LOCKS)
         holder = cluster.root.call('PUT', 'locks/a?ttl=1m')['session'].encode()
         assert holder in seeing.ask('PUT', 'locks/a?ttl=1m').body
         assert (refused := blind.ask('PUT', 'locks/a?ttl=1m')).status == 409 and holder not in refused.body
 
 
-def test_reads_older_than_the_watch_history_need_the_history_permission(run: Run) -> None:
-    with AccessCluster(run) as cluster:
+def test_reads_from_before_the_grant_and_rollbacks_need_the_history_permission(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
         cluster.deny_by_default()
+        old = cluster.root.call('PUT', 'config/a', 'old')['revision']
+        cluster.root.call('DELETE', 'config/a')
         reader = cluster.enrol('reader', ALL_KEYS)
-        historian = cluster.enrol('historian', {'config': '', 'allow': ['read', 'history']})
-        old = reader.call('PUT', 'config/a', 'old')['revision']
-        for key in 'a', 'secret', 'secret':
-            reader.call('PUT', f'config/{key}', 'new')
-        assert reader.call('GET', f'config/a?revision={old}') == 'old'
-        assert reader.ask('DELETE', 'history?key=secret').status == 403
-        assert cluster.root.call('DELETE', 'history?key=secret')['erased'] == 1
+        historian = cluster.enrol('historian', {'config': '*', 'allow': ['read', 'history']})
+        assert reader.ask('GET', 'history?key=a').status == 404
+        assert reader.call('GET', 'changes')['events'] == [] != historian.call('GET', 'changes')['events']
         for target in f'config/a?revision={old}', f'config?revision={old}', f'history?key=a&from={old}':
             assert reader.ask('GET', target).status == 403, target
             assert b'old' in historian.ask('GET', target).body, target
-        assert b'"old"' not in reader.ask('GET', 'history?key=a').body
-        assert historian.ask('POST', 'rollback?dry_run', {'key': 'a', 'to_revision': old}).status == 403
-        assert reader.ask('POST', 'rollback', {'key': 'a', 'to_revision': old}).status == 403
-        looking_back = {'key': 'a', 'to_revision': reader.call('PUT', 'config/b', 1)['revision']}
-        for target in 'rollback', 'rollback?dry_run':
-            assert reader.ask('POST', target, looking_back).ok
-            assert reader.ask('POST', target, {**looking_back, 'if_as_at': old}).status == 403
+        assert reader.ask('GET', f'watch?key=a&since={old - 1}&wait=0s').status == 410
+        assert b'old' in historian.ask('GET', f'watch?key=a&since={old - 1}&wait=0s').body
+        assert reader.watch(f'prefix=&since={old - 1}').status == 410
+
+        seen = reader.call('PUT', 'config/a', 'seen')['revision']
+        for key in 'a', 'secret', 'secret':
+            reader.call('PUT', f'config/{key}', 'new')
+        assert reader.ask('DELETE', 'history?key=secret').status == 403
+        assert cluster.root.call('DELETE', 'history?key=secret')['erased'] == 1
+        for kind in 'policy', 'identity':
+            cluster.gavel(f'sudo {kind} set reader --limit sessions=9')
+        assert reader.call('GET', f'config/a?revision={seen}') == 'seen'
+        assert [each['value'] for each in reader.call('GET', 'history?key=a')['changes']] == ['new', 'seen']
+        for target in 'rollback?dry_run', 'rollback':
+            for caller in reader, historian:
+                assert caller.ask('POST', target, {'key': 'a', 'to_revision': seen}).status == 403
 
 
-def test_the_condition_of_a_rollback_needs_history_from_level_7_on(run: Run) -> None:
+def test_the_condition_of_a_rollback_needs_history(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.start_in_tables()
+        cluster.start()
         cluster.root.call('POST', 'access/enable')
         cluster.restrict_anonymous()
         reader = cluster.enrol('reader', ALL_KEYS)
@@ -170,9 +176,5 @@ def test_the_condition_of_a_rollback_needs_history_from_level_7_on(run: Run) -> 
         cluster.root.call('DELETE', 'history?key=secret')
         back = {'key': 'a', 'to_revision': reader.call('PUT', 'config/b', 1)['revision'], 'if_as_at': old}
 
-        def statuses() -> set[int]:
-            return {reader.ask('POST', target, back).status for target in ('rollback?dry_run', 'rollback')}
-
-        assert statuses() == {200}
-        await_that('it rises', lambda: cluster.root.ask('POST', 'upgrade').ok)
-        assert statuses() == {403}
+        for target in 'rollback?dry_run', 'rollback':
+            assert reader.ask('POST', target, back).status == 403

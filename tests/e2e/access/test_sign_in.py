@@ -1,6 +1,7 @@
 """Workloads exchange a JWT for an access token on any member, as docs/sign-in.md describes."""
 import contextlib
 import json
+import shutil
 import signal
 import time
 
@@ -10,6 +11,7 @@ from e2e.docs.terminal import Terminal, examples
 from support.access import AccessCluster, Caller, next_event, socket_of
 from support.asking import Answer, await_that
 from support.jwt import JwtIssuer
+from support.key_server import KeyServer
 from support.member import Member
 from support.run import Run
 
@@ -18,13 +20,13 @@ OWN_LOCKS = {'locks': 'apps/${identity}/', 'allow': ['read', 'acquire']}
 
 
 def register(cluster: AccessCluster, algorithm: str = 'ES256', **fields: str) -> JwtIssuer:
-    """Starts the cluster with an issuer whose claim `team` names the identity `pay` or `search`."""
+    """Starts the cluster with an issuer whose claim `team` names the identity `ci-pay` or `ci-search`."""
     cluster.deny_by_default()
     cluster.allow('apps', OWN_KEYS, OWN_LOCKS)
-    for name in 'pay', 'search':
+    for name in 'ci-pay', 'ci-search':
         cluster.root.call('PUT', f'access/identities/{name}', {'policies': ['apps']})
     issuer = JwtIssuer(cluster.folder, algorithm=algorithm)
-    cluster.root.call('PUT', 'access/issuers/ci', issuer.document('${team}', **fields))
+    cluster.root.call('PUT', 'access/issuers/ci', issuer.document('ci-${team}', **fields))
     return issuer
 
 
@@ -47,8 +49,8 @@ def test_a_jwt_gets_one_token_on_all_members_that_is_audited_and_never_stored(ru
         callers = [sign_in(each, jwt) for each in cluster.members]
         assert len({each.token for each in callers}) == 1
         for caller in callers:
-            assert caller.ask('PUT', 'config/apps/pay/a', 1).ok
-            assert caller.ask('GET', 'config/apps/search/a').status == 403
+            assert caller.ask('PUT', 'config/apps/ci-pay/a', 1).ok
+            assert caller.ask('GET', 'config/apps/ci-search/a').status == 403
         refused = exchange(cluster.members[0], expired)
         assert (refused.status, refused.json()['code']) == (401, 'invalid-jwt')
         assert cluster.root.ask('PUT', f'config/a?jwt={jwt}', 1).status == 400
@@ -58,7 +60,7 @@ def test_a_jwt_gets_one_token_on_all_members_that_is_audited_and_never_stored(ru
         cluster.stop()
         records = [json.loads(line) for line in audit.read_text().splitlines()]
         event, = (each for each in records if each['event'] == 'sign-in')
-        assert (event['identity'], event['issuer'], event['subject']) == ('pay', 'ci', 'job-7')
+        assert (event['identity'], event['issuer'], event['subject']) == ('ci-pay', 'ci', 'job-7')
         assert 'job-7' in next(each['proof'] for each in records if each['status'] == 403)
         stored = b''.join(each.read_bytes() for each in cluster.folder.rglob('*') if each.is_file())
         stored += ''.join(each.log() for each in cluster.members).encode()
@@ -71,18 +73,18 @@ def test_keys_rotate_without_an_outage_and_removing_the_issuer_revokes_its_token
         issuer = register(cluster, 'EdDSA')
         old = issuer.mint({'team': 'pay'})
         early = sign_in(cluster.members[1], old)
-        stream = early.watch('prefix=apps/pay/')
+        stream = early.watch('prefix=apps/ci-pay/')
         issuer.add_key('ES512')
         new = issuer.mint({'team': 'search'})
         assert exchange(cluster.members[2], new).status == 401
 
-        cluster.root.call('PUT', 'access/issuers/ci', issuer.document('${team}'))
+        cluster.root.call('PUT', 'access/issuers/ci', issuer.document('ci-${team}'))
         assert all(exchange(each, jwt).ok for each in cluster.members for jwt in (old, new))
         del issuer.keys[0]
-        cluster.root.call('PUT', 'access/issuers/ci', issuer.document('${team}'))
+        cluster.root.call('PUT', 'access/issuers/ci', issuer.document('ci-${team}'))
         assert [exchange(each, old).status for each in cluster.members] == 3 * [401]
-        early.call('PUT', 'config/apps/pay/a', 1)
-        assert next_event(stream)['key'] == 'apps/pay/a'
+        early.call('PUT', 'config/apps/ci-pay/a', 1)
+        assert next_event(stream)['key'] == 'apps/ci-pay/a'
 
         cluster.root.call('DELETE', 'access/issuers/ci')
         assert next_event(stream)['reason'] == 'unauthenticated'
@@ -96,15 +98,15 @@ def test_a_token_expires_after_the_issuers_ttl_and_its_successor_keeps_the_sessi
         began = time.monotonic()
         first = sign_in(cluster.members[1], jwt)
         session = first.open_session()
-        first.call('PUT', 'locks/apps/pay/l', {'session': session})
-        streams = [first.at(each).watch('prefix=apps/pay/') for each in cluster.members]
+        first.call('PUT', 'locks/apps/ci-pay/l', {'session': session})
+        streams = [first.at(each).watch('prefix=apps/ci-pay/') for each in cluster.members]
 
         await_that('the JWT gets a new token', lambda: sign_in(cluster.members[2], jwt).token != first.token)
         assert time.monotonic() - began > 1.4
         assert [next_event(each)['reason'] for each in streams] == 3 * ['unauthenticated']
         assert time.monotonic() - began > 2.9
         assert first.ask('GET', 'config').status == 401
-        sign_in(cluster.members[0], jwt).call('DELETE', f'locks/apps/pay/l?session={session}')
+        sign_in(cluster.members[0], jwt).call('DELETE', f'locks/apps/ci-pay/l?session={session}')
 
 
 def test_issuers_and_tokens_survive_a_leader_crash_and_a_restart(run: Run) -> None:
@@ -131,14 +133,19 @@ def test_the_manual_prints_what_it_shows(run: Run) -> None:
     with AccessCluster(run) as cluster, contextlib.closing(Terminal(run.programs, cluster.folder)) as shell:
         cluster.deny_by_default()
         kubernetes = JwtIssuer(cluster.folder, 'https://kubernetes.default.svc.cluster.local')
-        for name in 'jwks', 'github', 'gitlab':
-            kubernetes.write_jwks(shell.work / f'{name}.json')
+        kubernetes.write_jwks(shell.work / 'jwks.json')
         for file, namespace, account in ('pod.jwt', 'payments', 'default'), ('search.jwt', 'search', 'app'):
             kubernetes.write_jwt(shell.work / file, {
                 'sub': f'system:serviceaccount:{namespace}:{account}',
                 'kubernetes.io': {'namespace': namespace, 'serviceaccount': {'name': account}}})
         shell.run(f'export GAVEL_ENDPOINTS=unix:{socket_of(cluster.members[0])}')
         steps = examples('docs/sign-in.md')
-        for step in steps:
-            step.command = step.command.replace('127.0.0.1:7400', f'127.0.0.1:{cluster.members[0].port}')
-        shell.follow(steps)
+        with KeyServer(kubernetes) as server:
+            shutil.copy(server.authority.file, shell.work / 'ca.crt')
+            for step in steps:
+                step.command = step.command.replace('127.0.0.1:7400', f'127.0.0.1:{cluster.members[0].port}')
+                step.command = step.command.replace('https://k8s.example:6443', server.url)
+                # No member may contact a real issuer.
+                if '--issuer' in step.command or '--keys-url' in step.command:
+                    assert f'--keys-url {server.url}/' in step.command
+            shell.follow(steps)

@@ -83,7 +83,7 @@ def test_a_session_serves_only_its_identity_at_any_member(run: Run) -> None:
                                              thief.ask('DELETE', f'locks/a?token={token}'),
                                              thief.ask('PUT', f'config/a?session={session}', 1))] == 5 * [403]
         assert cluster.token_for('owner').ask('POST', f'sessions/{session}/keepalive').ok
-        assert cluster.root.call('DELETE', 'access/identities/owner?now=true')['sessions_ended'] == 1
+        assert cluster.root.call('DELETE', 'access/identities/owner?ask_first=false')['sessions_ended'] == 1
         assert other.ask('PUT', 'locks/a?ttl=1m').ok
 
 

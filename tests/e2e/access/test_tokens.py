@@ -84,6 +84,31 @@ def test_a_rotated_token_works_on_all_members_and_the_old_one_expires_after_its_
         assert 'expires_in' not in listed
 
 
+def test_the_id_of_any_token_of_a_rotation_chain_revokes_the_chain(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.deny_by_default()
+        other = cluster.enrol('app', ALL_KEYS)
+        for revoked in range(4):
+            chain = [cluster.token_for('app')]
+            for _ in range(3):
+                chain.append(Caller(other.member, chain[-1].call('POST', 'access/rotate')['token']))
+            assert [each.ask('GET', 'config').status for each in chain] == [401, 401, 200, 200]
+            printed = cluster.gavel(f'sudo token rm {chain[revoked].token_id}')
+            assert chain[2 if revoked == 3 else 3].token_id in printed
+            assert {each.ask('GET', 'config').status for each in chain} == {401}
+        assert other.ask('GET', 'config').ok
+
+
+def test_a_revoked_token_does_not_become_anonymous(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.enable_access()
+        ci = cluster.enrol('ci', {'config': 'app/', 'allow': ['read']})
+        stream = ci.watch('prefix=app/')
+        cluster.gavel('sudo identity rm ci')
+        assert ci.ask('GET', 'backup').status == 401 and cluster.anonymous.ask('GET', 'config').ok
+        assert next_event(stream)['reason'] == 'unauthenticated'
+
+
 def test_limits_apply_to_one_identity_and_never_to_a_keep_alive_or_a_release(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.deny_by_default()

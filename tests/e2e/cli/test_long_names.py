@@ -3,7 +3,7 @@ import base64
 import json
 
 from e2e.consul.agents import ConsulCluster
-from support.access import ALL_KEYS, AccessCluster
+from support.access import ALL_KEYS
 from support.jwt import JwtIssuer
 from support.run import Run
 
@@ -27,7 +27,8 @@ def test_an_import_with_a_jwt_moves_names_of_2048_bytes_through_both_apis(run: R
         assert {len(name.encode()) for name in names} == {2_048}
         names['vault/core/lock'] = 0x2ddccbc058a50c18
 
-        command = f'--jwt-file jwt import consul - --consul-endpoint 127.0.0.1:{cluster.agent().port}'
+        command = ('--jwt-file jwt import consul - --allow-partial '
+                   f'--consul-endpoint 127.0.0.1:{cluster.agent().port}')
         assert 'copied 601 keys' in cluster.gavel(command, typed=export_of(names))
         stored = cluster.agent(token=token).call('GET', 'kv/vault/?recurse')
         assert {each['Key']: each['Flags'] for each in stored} == names
@@ -46,15 +47,6 @@ def test_an_import_with_a_jwt_moves_names_of_2048_bytes_through_both_apis(run: R
 def test_a_tree_of_long_names_that_is_too_large_for_one_revision_is_removed_in_batches(run: Run) -> None:
     with ConsulCluster(run) as cluster:
         names = {f'tree/{number:04}'.ljust(2_048, 'x'): 0 for number in range(2_100)}
-        cluster.gavel('import consul -', typed=export_of(names))
+        cluster.gavel('import consul - --allow-partial', typed=export_of(names))
         assert 'in batches' in cluster.gavel('rm -r tree')
-        assert cluster.gavel('ls -o value') == ''
-
-
-def test_an_import_of_long_names_into_0_2_0_writes_nothing_and_asks_for_an_upgrade(run: Run) -> None:
-    with AccessCluster(run, level=7) as cluster:
-        cluster.start()
-        export = export_of({'a': 0, 'z' * 411: 0})
-        refusal = cluster.gavel('--exit-codes distinct import consul -', 115, export)
-        assert 'gavel upgrade' in refusal and 'unusable' in refusal
         assert cluster.gavel('ls -o value') == ''

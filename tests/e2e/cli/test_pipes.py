@@ -83,7 +83,7 @@ def test_a_lock_continues_when_the_reader_of_its_messages_has_exited(run: Run) -
         assert lock('--no-wait', '--', 'true').wait(20) == 123
         waiter = lock('--', 'sh', '-c', 'exit 7')
         await_that('it queues', lambda: waiters(user, 'a') == 1, 9)
-        assert user.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+        assert user.run('gavel', 'locks', 'break', 'a', '--reason=test', '--immediately')[0] == 0
         assert waiter.wait(20) == 7
 
 
@@ -92,7 +92,7 @@ def test_a_lost_lock_is_reported_although_the_command_writes_faster_than_it_is_r
         for way in 'term', 'none':
             holder = user.start('gavel', 'lock', 'a', '--ttl=2s', f'--on-lost={way}', '--', 'yes')
             assert holder.stdout and os.read(holder.stdout.fileno(), 1)
-            assert user.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+            assert user.run('gavel', 'locks', 'break', 'a', '--reason=test', '--immediately')[0] == 0
             deadline, said = time.monotonic() + 20, b''
             while b'lock lost' not in said:
                 piece = os.read(holder.stdout.fileno(), 4096)

@@ -55,11 +55,11 @@ def test_a_break_stops_a_command_with_a_long_ttl_and_its_own_release_does_not(ru
         releaser = hold('a', 'gavel locks release a --session=$GAVEL_SESSION')
         user.pid_in('a')
         take_another = """curl -sXPUT -d '{"session":"'$GAVEL_SESSION'"}' $GAVEL_ENDPOINTS/v1/locks/d"""
-        broken = [hold('b', 'gavel locks break b --reason=test'),
-                  hold('c', f'{take_another}; gavel locks break c --reason=test')]
+        broken = [hold('b', 'gavel locks break b --reason=hangs --author=ann --immediately'),
+                  hold('c', f'{take_another}; gavel locks break c --reason=hangs --author=ann --immediately')]
         for holder in broken:
             said = holder.communicate(timeout=30)[0]
-            assert b'another client broke the lock' in said and holder.returncode == 122, said
+            assert b'ann' in said and b'hangs' in said and holder.returncode == 122, said
         (user.folder / 'end').touch()
         assert releaser.wait(20) == 0
 
@@ -71,7 +71,7 @@ def test_a_break_is_detected_after_many_events_of_other_locks(run: Run) -> None:
         os.kill(holder.pid, signal.SIGSTOP)
         for number in range(1100):
             assert user.ask('PUT', f'/v1/locks/a{number}?ttl=1h').ok
-        assert user.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+        assert user.run('gavel', 'locks', 'break', 'a', '--reason=test', '--immediately')[0] == 0
         os.kill(command, signal.SIGKILL)
         os.kill(holder.pid, signal.SIGCONT)
         assert holder.wait(20) == 122
@@ -80,14 +80,15 @@ def test_a_break_is_detected_after_many_events_of_other_locks(run: Run) -> None:
 def test_a_lock_that_was_broken_between_two_keep_alives_is_reported_as_lost(run: Run) -> None:
     with UserEnvironment(run) as user:
         lock = ['gavel', 'lock', 'a', '--', 'sh', '-c']
-        code, said = user.run(*lock, 'gavel locks break a --reason=test')
+        code, said = user.run(*lock, 'gavel locks break a --reason=test --immediately')
         assert code == 122 and b'lock lost' in said, said
         assert user.run(*lock, 'gavel locks release a --session=$GAVEL_SESSION; gavel lock a -- true')[0] == 0
         dead_first = f'GAVEL_ENDPOINTS=127.0.0.1:{free_ports(1)[0]},127.0.0.1:{user.port}'
-        code, said = user.run(dead_first, *lock, 'gavel locks break a --reason=test; gavel lock a -- true')
+        code, said = user.run(dead_first, *lock,
+                              'gavel locks break a --reason=test --immediately; gavel lock a -- true')
         assert code == 122, said
         take_another = """curl -sXPUT -d '{"session":"'$GAVEL_SESSION'"}' $GAVEL_ENDPOINTS/v1/locks/b"""
-        code, said = user.run(*lock, f'{take_another}; gavel locks break a --reason=test')
+        code, said = user.run(*lock, f'{take_another}; gavel locks break a --reason=test --immediately')
         assert code == 122 and b'lock lost' in said, said
 
 
@@ -97,7 +98,7 @@ def test_a_break_is_detected_although_the_release_gets_no_response(run: Run) -> 
         code, said = user.run('gavel', f'--endpoint={address}', f'--endpoint={address}',
                               f'--endpoint=127.0.0.1:{user.port}', 'lock', 'a', '--ttl=1h', '--',
                               'env', f'GAVEL_ENDPOINTS=127.0.0.1:{user.port}',
-                              'gavel', 'locks', 'break', 'a', '--reason=test')
+                              'gavel', 'locks', 'break', 'a', '--reason=test', '--immediately')
         assert code == 122, said
 
 
@@ -158,9 +159,9 @@ def test_an_ignored_term_preserves_the_exit_code_of_a_command_that_has_exited(ru
         assert holder.wait(20) == 7
 
 
-def test_files_that_windows_saves_are_read_as_the_same_text(run: Run) -> None:
+def test_files_that_windows_saves_are_read_unless_they_are_utf_16(run: Run) -> None:
     with UserEnvironment(run) as user:
-        for number, encoding in enumerate(('utf-8-sig', 'utf-16')):
+        for number, encoding in enumerate(('utf-8', 'utf-8-sig')):
             (user.folder / 'schema.json').write_text('{"enum":\r\n["grün"]}\r\n', encoding)
             (user.folder / 'put.json').write_text(
                 f'{{"then":[{{"put":{{"key":"text{number}","value":"grün"}}}}]}}\r\n', encoding)
@@ -173,11 +174,15 @@ def test_files_that_windows_saves_are_read_as_the_same_text(run: Run) -> None:
                 code = user.run('gavel', 'put', f'{number}/a', value, '--content-type=application/json')[0]
                 assert (code == 0) == fits
 
+        (user.folder / 'wide.json').write_text('{}', 'utf-16')
+        for command in ('schema', 'set', 'wide/'), ('txn',):
+            code, output = user.run('gavel', *command, 'wide.json')[:2]
+            assert code != 0 and b'wide.json is not UTF-8 text' in output
 
-def test_a_put_without_a_value_warns_that_it_stores_an_empty_one(run: Run) -> None:
+
+def test_a_put_without_a_value_fails(run: Run) -> None:
     with UserEnvironment(run) as user:
-        code, said = user.run('gavel', 'put', 'k')
-        assert code == 0 and b'storing an empty value' in said
+        assert user.run('gavel', 'put', 'k')[0] == 125
         assert b'empty' not in user.run('gavel', 'put', 'k', '')[1]
 
 

@@ -76,7 +76,7 @@ def test_a_stopped_script_stays_stopped_when_its_lock_passes_on(run: Run) -> Non
 def test_the_command_of_a_watch_can_read_from_the_terminal(run: Run) -> None:
     with UserEnvironment(run) as user:
         assert user.ask('PUT', '/v1/config/k1', b'v').ok and user.ask('PUT', '/v1/config/k2', b'v').ok
-        terminal = Terminal(user, 'gavel', 'watch', 'k', '--snapshot', '--count=2', '--exec',
+        terminal = Terminal(user, 'gavel', 'watch', 'k', '--snapshot', '--count=2', '--per-event', '--exec',
                             'sh', '-c', 'read word </dev/tty; echo "got $word"')
         for word in 'one', 'two':
             terminal.type(f'{word}\n')

@@ -64,7 +64,7 @@ def test_commands_sign_in_from_a_file_and_share_one_token(run: Run) -> None:
         assert (heading.split()[-2:], token.split()[-2:]) == (['ISSUER', 'SUBJECT'], ['ci', 'workload'])
 
         inherited = cluster.gavel('--jwt-file jwt lock a -- env')
-        assert 'gavel_' not in inherited and 'JWT' not in inherited
+        assert 'gavel_' not in inherited and 'JWT' not in inherited and 'GAVEL_TOKEN_FILE=' in inherited
 
         issuer.write_jwt(cluster.folder / 'foreign', {'aud': 'vault'})
         refusal = cluster.gavel('--jwt-file foreign --exit-codes distinct put a 2', 117)
@@ -86,7 +86,8 @@ def test_an_issuers_keys_rotate_without_a_change_to_its_other_settings(run: Run)
             'ci', issuer.issuer, 'gavel', '2', '1200s', 'app:sub=work*']
         assert cluster.gavel('sudo issuer set ci --file -', typed=cluster.gavel('sudo issuer get ci'))
 
-        cluster.gavel('sudo issuer set ci --rule ${/pod/team}')
+        assert 'issuer-not-found' in cluster.gavel('sudo issuer set cj --rule app:sub=x', 125)
+        cluster.gavel('sudo issuer set ci --rule ${/pod/team}:/pod/team=a*')
         issuer.write_jwt(cluster.folder / 'nested', {'pod': {'team': 'app'}})
         assert cluster.gavel('--jwt-file nested access status -o value') == 'app\n'
         cluster.gavel('sudo issuer rm ci')
@@ -101,10 +102,26 @@ def test_login_saves_the_name_of_the_jwt_file_and_a_locked_command_uses_it(run: 
         cluster.gavel(f'login prod --endpoints {endpoints} --jwt-file jwks.json', 125)
         assert not (cluster.folder / 'config').exists()
         assert 'as app' in cluster.gavel(f'login prod --endpoints {endpoints} --jwt-file jwt')
-        assert os.listdir(cluster.folder / 'config/gavel') == ['config.toml']
+        assert sorted(os.listdir(cluster.folder / 'config/gavel')) == ['config.toml', 'fingerprints']
         assert cluster.gavel('login prod -o value') == 'app\n'
         cluster.gavel('--cluster prod lock a -- gavel put --guard a 1', GAVEL_ENDPOINTS='')
         assert 'remove its jwt-file' in cluster.gavel('login prod --token-file jwt', 125)
+
+
+# A lock renews its token with a keep-alive, so its TTL must not exceed the token's.
+@pytest.mark.parametrize('parent, token_ttl', [('lock a --ttl 6s --', '6s'),
+                                               ('watch k --snapshot --count 1 --exec', '3s')])
+def test_a_command_uses_its_parents_sign_in_across_expiries(run: Run, parent: str, token_ttl: str) -> None:
+    with AccessCluster(run, 1) as cluster:
+        register_issuer(cluster, token_ttl)
+        cluster.root.call('PUT', 'config/k', 'first')
+        job = 'echo begun; cd /; until [ -e "$OLDPWD/go" ]; do sleep 0.1; done; gavel put k 2'
+        with running(cluster, *parent.split(), 'sh', '-c', job) as process:
+            assert process.stdout and process.stdout.readline() == 'begun\n'
+            await_expiries(cluster, 2)
+            (cluster.folder / 'jwt').unlink()
+            (cluster.folder / 'go').touch()
+            assert process.wait(20) == 0, process.communicate()
 
 
 def test_a_holder_keeps_its_lock_and_a_waiter_its_place_across_expiries(run: Run) -> None:

@@ -64,7 +64,7 @@ def test_a_waiter_gets_its_grant_from_a_slow_member_when_its_own_stops_respondin
                             '--', 'sh', '-c', 'exit 7')
         await_that('it queues', lambda: user.ask('GET', '/v1/locks/a').json()['queue_length'] == 1)
         line.bytes_per_second = 0
-        assert user.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+        assert user.run('gavel', 'locks', 'break', 'a', '--reason=test', '--immediately')[0] == 0
         assert waiter.wait(40) == 7
 
 
@@ -146,8 +146,8 @@ def test_a_backup_waits_while_other_backups_are_in_progress(run: Run) -> None:
 def test_json_that_is_too_deep_for_a_member_is_put_as_text(run: Run) -> None:
     with UserEnvironment(run) as user:
         for levels, kind in (512, 'application/json'), (513, 'text/plain'):
-            assert user.run('gavel', 'put', 'k', '[' * levels + r'"\"["' + ']' * levels)[0] == 0
-            assert user.ask('GET', '/v1/config/k?meta=true').json()['content_type'].startswith(kind)
+            assert user.run('gavel', 'put', kind, '[' * levels + r'"\"["' + ']' * levels)[0] == 0
+            assert user.ask('GET', f'/v1/config/{kind}?meta=true').json()['content_type'].startswith(kind)
 
 
 def test_a_watch_prints_json_in_the_order_in_which_it_was_written(run: Run) -> None:
@@ -156,7 +156,7 @@ def test_a_watch_prints_json_in_the_order_in_which_it_was_written(run: Run) -> N
         in_lines = written.replace(':', ':\n')
         assert user.run('gavel', 'put', 'k', '--content-type=application/json', in_lines)[0] == 0
         watch = ['watch', 'k', '--snapshot', '--count=1']
-        assert user.run('gavel', '-o', 'value', *watch) == (0, written.encode() + b'\n')
+        assert user.run('gavel', '-o', 'value', *watch) == (0, in_lines.encode() + b'\n')
         assert written.encode() in user.run('gavel', '-o', 'jsonl', *watch)[1]
 
 
@@ -166,10 +166,10 @@ def test_a_watch_gives_up_on_a_dead_endpoint_that_is_listed_twice(run: Run) -> N
         assert user.run('gavel', dead, dead, 'watch', 'k')[0] == 125
 
 
-def test_the_encoding_and_line_ending_that_an_editor_adds_are_not_a_change(run: Run) -> None:
+def test_the_byte_order_mark_and_line_ending_that_an_editor_adds_are_not_a_change(run: Run) -> None:
     with UserEnvironment(run) as user:
-        for value, saved in [('abc', b'abc\r\n'), ('', b'\n'), ('', b'\r\n'), ('ä', 'ä\r\n'.encode('utf-16')),
-                             ('{}', b'\xef\xbb\xbf{}\n')]:
+        for value, saved in [('abc', b'abc\r\n'), ('', b'\n'), ('', b'\r\n'),
+                             ('ä', 'ä\r\n'.encode('utf-8-sig')), ('{}', b'\xef\xbb\xbf{}\n')]:
             assert user.run('gavel', 'put', 'k', value)[0] == 0
             (user.folder / 'saved').write_bytes(saved)
             assert b'no changes' in user.run('EDITOR=cp saved', 'gavel', 'edit', 'k')[1], saved
@@ -178,8 +178,12 @@ def test_the_encoding_and_line_ending_that_an_editor_adds_are_not_a_change(run: 
         for key, saved, kept in [('bytes', b'\xff\xfe\1\0', b'\xff\xfe\1\0'),
                                  ('bytes', b'\0\2\r\n', b'\0\2\r'),
                                  ('bytes', b'\xfe\xff\0b\0\n', b'\xfe\xff\0b\0\n'),
-                                 ('web', 'b'.encode('utf-16'), b'b'), ('new', b'\xef\xbb\xbf{}', b'{}'),
+                                 ('web', 'b'.encode('utf-8-sig'), b'b'), ('new', b'\xef\xbb\xbf{}', b'{}'),
                                  ('new-bytes', b'\xff\xfe\1\2', b'\xff\xfe\1\2')]:
             (user.folder / 'saved').write_bytes(saved)
             assert user.run('EDITOR=cp saved', 'gavel', 'edit', key)[0] == 0
             assert user.ask('GET', f'/v1/config/{key}').body == kept, saved
+        (user.folder / 'saved').write_text('c', 'utf-16')
+        code, output = user.run('EDITOR=cp saved', 'gavel', 'edit', 'web')[:2]
+        assert code != 0 and b'is not UTF-8 text' in output
+        assert user.ask('GET', '/v1/config/web').body == b'b'

@@ -11,7 +11,6 @@ from support.proxy import FaultPlan, Proxy
 from support.run import Run
 
 SILENCE_LIMIT_S = 3.5
-LEVEL_OF_0_2_0 = 7
 
 
 class Watches(ExitStack):
@@ -110,17 +109,3 @@ def test_a_snapshot_arrives_over_a_link_whose_pauses_exceed_the_first_limit(run:
         assert watches.start('watch', [link.port], '--count=1').wait(40) == 0
 
         watches.await_value('watch', cluster.written['k'])
-
-
-def test_it_stays_with_an_idle_member_that_has_no_heartbeat(run: Run) -> None:
-    with Cluster(run, 1, level=LEVEL_OF_0_2_0) as cluster, Watches(cluster) as watches:
-        cluster.start()
-        cluster.write('k')
-        watches.start('watch', [cluster.members[0].port])
-        watches.await_value('watch', cluster.written['k'])
-
-        time.sleep(SILENCE_LIMIT_S + 1)
-        cluster.write('k')
-
-        watches.await_value('watch', cluster.written['k'])
-        assert not watches.messages('watch')

@@ -1,4 +1,4 @@
-"""Controls a driver: a program that calls a client library on command. Each client has one in drivers/.
+"""Controls a driver: a program that calls a client library, or `gavel`, on command. They are in drivers/.
 
 A driver reads orders from its standard input and writes events, one JSON object per line. An event has the
 `id` of the order that caused it. Orders with different ids run concurrently. Times are in seconds, and values
@@ -13,13 +13,18 @@ GAVEL_TEST_JWT_FILE are passed as options.
 order `do`                                              events `event`
 hold: names, ttl?, timeout?, shared?, limit?,           held: token, session. lost, as soon as the library
   hold_at_most?, on_lost?, session?, lead? (a text),      reports it. ended: error?
-  lock_delay?
-  The block stays open for these, even after a loss:
+  lock_delay?, heeds?
+  Without `on_lost`, the driver passes a callback; with "default", it passes nothing. With `heeds`, the block
+  leaves when it is told of a loss.
+  Otherwise it stays open for these, even after a loss:
   check, confirm, guarded (puts the key `guarded`)      done: error?
   leave, fail (with an error of its own)                ended
 cancel: the hold, watch, cache, registration or         ended: error "cancelled", but none for a cache or a
   observer of that id                                     registration
 session: ttl, name?. A hold names it by this id         done: session. Later: lost
+nest: name. Takes the lock again inside its block       done: error?
+many: prefix, count, ttl?. Each lock has a session      done
+count_held                                              done: count, of those locks that are still held
 churn: name, ttl. Takes and releases it forever         believes: token, at (seconds since 1970, read before
                                                           a check that passed); three in each hold
 inspect: name                                           done: holders [{session, name, token, mode}], waiters
@@ -30,9 +35,10 @@ leader: name                                            done: entry?
 observe: name                                           leader: entry?. ended: error
 register: key, value, ttl                               registered: registered, at first true. ended: error?
 update: registration (its id), value                    done: error?
+registered: registration                                done: registered
 get: key                                                done: entry?
 put: key, value, content_type?, if_revision?, session?  done: revision or error
-delete: key, if_revision?                               done: existed or error
+delete: key, if_revision?, recursive?                   done: existed or error
 swap: key, old, new. A transaction: if the value is     done: succeeded, entry (of a get in either branch,
   old, put new                                            after the put)
   put, delete and swap also take author? and reason?
@@ -51,6 +57,7 @@ sleep: seconds, by which the injected clock jumps       done
 block: seconds for which the main loop is blocked       done
 spawn: argv. Starts a child and does not wait for it    done: pid
 
+The driver of the command line has only the orders for which `gavel` has the same duties (drivers/in_cli.py).
 GAVEL_CLIENTS selects the clients, for example GAVEL_CLIENTS=python,go.
 """
 import base64
@@ -64,7 +71,7 @@ import tempfile
 import threading
 import time
 import uuid
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -76,7 +83,8 @@ from support.cluster import Cluster
 from support.proxy import FaultPlan, Proxy, Rejection
 from support.run import Run
 
-LANGUAGES = os.environ.get('GAVEL_CLIENTS', 'python,asyncio,javascript,go').split(',')
+CLIENTS = os.environ.get('GAVEL_CLIENTS', 'python,asyncio,javascript,go,cli').split(',')
+LANGUAGES = [each for each in CLIENTS if each != 'cli']
 DRIVERS = Path(__file__).with_name('drivers')
 PYTHON = {'PYTHONPATH': str(ROOT / 'clients/python'), 'PYTHONDONTWRITEBYTECODE': '1'}
 GO = {'GOFLAGS': '-buildvcs=false', 'GOPROXY': 'off', 'GOCACHE': str(ROOT / 'build/go/cache'),
@@ -93,6 +101,7 @@ def command_of(language: str) -> list[str]:
     if language != 'go':
         return {'python': [sys.executable, str(DRIVERS / 'in_python.py')],
                 'asyncio': [sys.executable, str(DRIVERS / 'in_asyncio.py')],
+                'cli': [sys.executable, str(DRIVERS / 'in_cli.py')],
                 'javascript': ['node', str(DRIVERS / 'in_javascript.mjs')]}[language]
     program = str(ROOT / 'build/go/driver')
     with _building:
@@ -108,18 +117,23 @@ def endpoints_of(cluster: Cluster) -> str:
 
 class Driver:
     """Runs one driver. It connects through proxies that inject `faults`, unless the members use TLS or
-    `environment` sets GAVEL_ENDPOINTS.
+    `environment` sets GAVEL_ENDPOINTS. Discovery would bypass those proxies, so it is then off.
+    A variable with the value None is unset.
     """
 
-    def __init__(self, cluster: Cluster, language: str, environment: dict[str, str] | None = None) -> None:
+    def __init__(self, cluster: Cluster, language: str,
+                 environment: Mapping[str, str | None] | None = None) -> None:
         self.language, self.faults = language, FaultPlan()
         self.proxies = [Proxy(member.port, faults=self.faults) for member in cluster.members]
-        endpoints = (endpoints_of(cluster) if any(member.context for member in cluster.members)
-                     else ','.join(f'http://127.0.0.1:{proxy.port}' for proxy in self.proxies))
+        variables = {**os.environ, **PYTHON, 'PATH': f'{cluster.run.programs}:{os.environ["PATH"]}',
+                     'GAVEL_ENDPOINTS': endpoints_of(cluster), **(environment or {})}
+        if 'GAVEL_ENDPOINTS' not in (environment or {}) and not any(each.context for each in cluster.members):
+            variables['GAVEL_ENDPOINTS'] = ','.join(f'http://127.0.0.1:{each.port}' for each in self.proxies)
+            variables.setdefault('GAVEL_DISCOVER', 'false')
         self._log = tempfile.NamedTemporaryFile('ab', prefix='gavel-driver-')
         self.process = subprocess.Popen(
             command_of(language), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True,
-            env={**os.environ, **PYTHON, 'GAVEL_ENDPOINTS': endpoints, **(environment or {})})
+            env={name: value for name, value in variables.items() if value is not None})
         # These events have not been taken yet. `heard` is the time at which each arrived.
         self.events: list[dict[str, Any]] = []
         threading.Thread(target=self._listen, daemon=True).start()
@@ -205,7 +219,7 @@ class Setup:
     def __init__(self, cluster: Cluster, language: str, stack: contextlib.ExitStack) -> None:
         self.cluster, self.language, self._stack = cluster, language, stack
 
-    def driver(self, **environment: str) -> Driver:
+    def driver(self, **environment: str | None) -> Driver:
         return self._stack.enter_context(Driver(self.cluster, self.language, environment))
 
     def request(self, method: str, target: str, body: bytes = b'',
@@ -262,6 +276,14 @@ class Setup:
         await_that(f'{length} wait', lambda: self.lock(name)['queue_length'] == length, 20)
         return [each['session'] for each in self.lock(name)['queue']]
 
+    def await_expiry(self, ttl: float) -> None:
+        """Waits until a session with this TTL that gets no keep-alive from now on has expired."""
+        name = f'control/{uuid.uuid4().hex}'
+        await_that('the control lock is taken',
+                   lambda: self.request('PUT', f'/v1/locks/{name}?ttl={ttl}s').ok)
+        time.sleep(ttl)  # Polling would add load at the time when the keep-alives matter.
+        await_that('the control lock has expired', lambda: not self.lock(name)['held'])
+
     def sessions(self) -> list[Any]:
         return list(self.ask('GET', '/v1/sessions')['sessions'])
 
@@ -302,7 +324,7 @@ def one_member(run: Run, level: int | None = None) -> Cluster:
 
 def for_each_language(action: Callable[[str], None], languages: Sequence[str] = LANGUAGES) -> None:
     """Runs the action for all languages in parallel, because these tests mostly wait."""
-    with ThreadPoolExecutor(len(LANGUAGES)) as pool:
+    with ThreadPoolExecutor(len(CLIENTS)) as pool:
         futures = {language: pool.submit(action, language) for language in languages}
     # A broken barrier only means that another language has failed.
     failures = [(language, error) for language, future in futures.items()
@@ -316,21 +338,21 @@ def for_each_language(action: Callable[[str], None], languages: Sequence[str] = 
 
 
 def in_each_language(test: Callable[[Setup], None], level: int | None = None,
-                     **options: Any) -> Callable[[Run], None]:
+                     languages: Sequence[str] = LANGUAGES, **options: Any) -> Callable[[Run], None]:
     """Runs the test for each language with a cluster of its own. The options are those of setup_for()."""
     def in_all(run: Run) -> None:
         def one(language: str) -> None:
             with setup_for(run, language, level, **options) as setup:
                 test(setup)
-        for_each_language(one)
+        for_each_language(one, languages)
     return in_all
 
 
 def in_one_cluster(test: Callable[[SharedSetup], None], level: int | None = None,
-                   **options: Any) -> Callable[[Run], None]:
+                   languages: Sequence[str] = LANGUAGES, **options: Any) -> Callable[[Run], None]:
     """Runs the test for each language, all in the same cluster. The options are those of setup_for()."""
     def in_all(run: Run) -> None:
-        barrier = threading.Barrier(len(LANGUAGES))
+        barrier = threading.Barrier(len(languages))
         with setup_for(run, '', level, **options) as shared:
             def one(language: str) -> None:
                 with contextlib.ExitStack() as stack:
@@ -339,8 +361,11 @@ def in_one_cluster(test: Callable[[SharedSetup], None], level: int | None = None
                     except BaseException:
                         barrier.abort()
                         raise
-            for_each_language(one)
+            for_each_language(one, languages)
     return in_all
 
 
 at_one_member = functools.partial(in_one_cluster, cluster=one_member)
+# These also run the test with the command line.
+all_in_one_cluster = functools.partial(in_one_cluster, languages=CLIENTS)
+all_at_one_member = functools.partial(at_one_member, languages=CLIENTS)

@@ -1,6 +1,7 @@
 """These tests cover the prefix cache: its contents, its callbacks, its state and its file."""
 import functools
 import json
+import os
 import signal
 import stat
 import time
@@ -155,7 +156,7 @@ def test_a_cache_is_stale_while_its_member_responds_without_a_quorum(setup: Shar
     first, *others = cluster.members
     setup.together(lambda: await_that(
         'the first member leads', lambda: first.ask('POST', '/v1/leader', b'{"member_id":1}').ok))
-    driver = setup.driver(GAVEL_ENDPOINTS=f'127.0.0.1:{first.port}')
+    driver = setup.driver(GAVEL_ENDPOINTS=f'127.0.0.1:{first.port}', GAVEL_DISCOVER='false')
     driver.cache(app)
     setup.together(lambda: [each.send(signal.SIGSTOP) for each in others])
     frozen = time.time()
@@ -270,8 +271,7 @@ def test_an_unusable_cache_file_causes_a_warning_and_is_ignored(setup: SharedSet
     driver, app, file = setup.driver(), setup.prefix, file_of(setup)
     revision = setup.write({f'{app}a': 'v'})
     valid = {'format': 1, 'prefix': app, 'revision': 1, 'entries': []}
-    unusable = {'empty': '', 'truncated': json.dumps(valid)[:-9], 'other-json': '[]',
-                'other-prefix': json.dumps({**valid, 'prefix': 'other/'}),
+    unusable = {'empty': '', 'truncated': json.dumps(valid)[:-9],
                 'other-format': json.dumps({**valid, 'format': 2}),
                 'bad-entry': json.dumps({**valid, 'entries': [{'key': f'{app}a', 'value': 7}]})}
     driver.faults.choose = lambda _: Rejection(503, 'no-leader')
@@ -290,6 +290,46 @@ def test_an_unusable_cache_file_causes_a_warning_and_is_ignored(setup: SharedSet
     await_that('the failed write is logged', lambda: 'no-such-folder' in driver.log(), 5)
     revision = setup.write({f'{app}a': 'new'})
     assert driver.take('change', 'cache')['revision'] == revision
+
+
+@at_one_member
+def test_a_cache_never_replaces_a_file_that_is_not_its_own(setup: SharedSetup) -> None:
+    driver, app, file = setup.driver(), setup.prefix, file_of(setup)
+    driver.cache(f'{app}other/', 'other', file=str(file))
+    foreign = {'cache': file.read_text(), 'json': '{"port": 80}', 'list': '[]', 'text': 'port = 80'}
+    assert driver.end('cancel', 'other') is None
+    for name, text in foreign.items():
+        file.write_text(text)
+        driver.send('cache', name, prefix=app, file=str(file))
+        assert driver.take('ended', name)['code'] == 'bad-file' and file.read_text() == text
+    os.mkfifo(pipe := file.with_name('pipe'))
+    driver.send('cache', 'pipe', prefix=app, file=str(pipe))
+    assert driver.take('ended', 'pipe')['code'] == 'bad-file' and pipe.is_fifo()
+
+    file.unlink()
+    driver.cache(app, file=str(file))
+    file.write_text('written later')
+    assert driver.end('cancel', 'cache') is None and file.read_text() == 'written later'
+
+
+@at_one_member
+def test_a_cache_writes_its_file_through_a_symbolic_link(setup: SharedSetup) -> None:
+    driver, file = setup.driver(), file_of(setup)
+    (link := file.with_name('link')).symlink_to(file.name)
+    revision = setup.write({f'{setup.prefix}a': 'v'})
+    driver.cache(setup.prefix, file=str(link))
+    assert driver.end('cancel', 'cache') is None and link.is_symlink()
+    expect_saved(setup, file, revision)
+
+
+@at_one_member
+def test_a_refused_prefix_fails_at_once_even_with_a_cache_file(setup: SharedSetup) -> None:
+    driver, file, prefix = setup.driver(), file_of(setup), '/app/'
+    file.write_text(json.dumps({'format': 1, 'prefix': prefix, 'revision': 1, 'entries': []}))
+    code = driver.ask('entries', prefix=prefix)['code']
+    for id, do, more in (('1', 'watch', {}), ('2', 'cache', {}), ('3', 'cache', {'file': str(file)})):
+        driver.send(do, id, prefix=prefix, **more)
+        assert driver.take('ended', id, 10)['code'] == code
 
 
 @at_one_member

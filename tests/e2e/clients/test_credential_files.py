@@ -93,27 +93,17 @@ class Table:
                           if has_token or file != TOKEN})
 
     def encodings(self) -> Iterator[Row]:
-        def windows(text: str) -> str:
-            return text.replace('\n', '\r\n')
-
         yield Row('as gavel writes them', {})
-        yield self.saved('CRLF', lambda text: windows(text).encode())
-        yield self.saved('CR', lambda text: text.replace('\n', '\r').encode())
+        yield self.saved('CRLF', lambda text: text.replace('\n', '\r\n').encode())
         yield self.saved('UTF-8 with a byte-order mark', lambda text: text.encode('utf-8-sig'))
-        yield self.saved('UTF-16', lambda text: f'\ufeff{windows(text)}'.encode('utf-16-le'))
-        yield self.saved('big-endian UTF-16', lambda text: f'\ufeff{text}'.encode('utf-16-be'))
-        yield self.saved('UTF-16 without a byte-order mark', lambda text: text.encode('utf-16-le'))
-        yield self.saved('indented', lambda text: textwrap.indent(text, '    ').encode())
-        yield self.saved('blank lines and trailing blanks',
-                         lambda text: f'\n{text}'.replace('\n', ' \t\n\n').encode())
-        yield self.saved('blocks joined without a line end',
-                         lambda text: text.replace('-\n-', '--').rstrip().encode())
-        yield self.saved('pasted into one line', lambda text: text.replace('\n', ' ').encode())
+        yield self.saved('trailing blanks, and blank lines around the blocks',
+                         lambda text: text.replace('\n', ' \t\n').replace('-----B', '\n-----B').encode())
+        yield self.saved('without the last line end', lambda text: text.rstrip().encode())
         yield self.saved('joined with a byte-order mark each',
                          lambda text: text.replace('-----BEGIN', '\ufeff-----BEGIN').encode(), False)
-        yield self.saved('text in Latin-1 around the blocks', lambda text: (
+        yield self.saved('text around the blocks', lambda text: (
             text.replace('-----BEGIN', 'Bag Attributes\n    friendlyName: Büro\n-----BEGIN') + '# Ende\n'
-        ).encode('latin-1'), False)
+        ).encode(), False)
 
     def layouts(self) -> Iterator[Row]:
         cluster, cert, key = self.cluster, self.usual[CERT], self.usual[KEY]
@@ -147,9 +137,21 @@ class Table:
             yield bad('is missing', file, None, MISSING)
             yield bad('is empty', file, b'', f'empty|no .*{holds}')
             yield bad('is cut short', file, self.usual[file][:len(self.usual[file]) // 2],
-                      f'END line|cut short|incomplete|no .*{holds}|one token')
-        yield bad('has a second block that is cut short', CA, self.usual[CA] + self.usual[CA][:200],
-                  'END line|cut short|incomplete')
+                      f'incomplete|no .*{holds}|one token')
+            yield bad('is in UTF-16', file, self.usual[file].decode().encode('utf-16'), 'not UTF-8 text')
+        ca, other = self.usual[CA].decode(), self.other_ca.file.read_text()
+        yield bad('is in UTF-16 without a byte-order mark', CA, ca.encode('utf-16-le'), 'not UTF-8 text')
+        yield bad('has a comment in Latin-1', CA, f'# Büro\n{ca}'.encode('latin-1'), 'not UTF-8 text')
+        # The CA that matters is intact in most of these, so only the count of the blocks rejects them.
+        for name, text in [('a second block that is cut short', ca + other[:200]),
+                           ('an indented block', ca + textwrap.indent(other, '    ')),
+                           ('a block that is commented out', f'{ca}# {other}'),
+                           ('a block without its BEGIN line', ca + other.partition('\n')[2]),
+                           ('a block without its END line', other.partition('-----END')[0] + ca),
+                           ('a block in one line', ca + other.replace('\n', ' ')),
+                           ('blocks joined without a line end', ca.rstrip() + other),
+                           ('CR as its line end', ca.replace('\n', '\r'))]:
+            yield bad(f'has {name}', CA, text.encode(), 'incomplete or malformed PEM block')
         yield bad('is in DER', CA, ssl.PEM_cert_to_DER_cert(self.usual[CA].decode()), r'\bDER\b|\bPEM\b')
         yield bad('has a passphrase', KEY, openssl('pkey -aes128 -passout pass:secret', key), 'passphrase')
         yield bad('has a traditional passphrase', KEY,
@@ -192,7 +194,8 @@ class Table:
             link.latency_s = row.latency_s
             endpoints = f'https://127.0.0.1:{link.port}' if row.latency_s else endpoints_of(self.cluster)
             named = {variable: file and str(folder / file) for variable, file in row.variables.items()}
-            outcome = self.put(client, {**variables_for(folder, endpoints), **named})
+            variables = {**variables_for(folder, endpoints), **named, 'GAVEL_DISCOVER': 'false'}
+            outcome = self.put(client, {name: value for name, value in variables.items() if value})
         if is_expected(row, outcome, folder):
             return ''
         return f'{row.name}: {client}: {outcome.code or "succeeded"} after {outcome.seconds:.1f} s: ' + (

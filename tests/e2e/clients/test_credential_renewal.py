@@ -90,7 +90,8 @@ class Clients(contextlib.ExitStack):
         self.cluster, self.root = cluster, cluster.root
         self.credentials = Credentials(cluster, cluster.folder / 'credentials')
         self.link = self.enter_context(Proxy(cluster.member.port))
-        self.variables = variables_for(self.credentials.folder, f'https://127.0.0.1:{self.link.port}')
+        self.variables = {**variables_for(self.credentials.folder, f'https://127.0.0.1:{self.link.port}'),
+                          'GAVEL_DISCOVER': 'false'}
         self.drivers: list[Driver] = []
         self.commands: dict[str, subprocess.Popen[bytes]] = {}
         self.blocker = self.root.open_session()

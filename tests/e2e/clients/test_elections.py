@@ -8,7 +8,6 @@ import pytest
 
 from e2e.clients.driver import SharedSetup, at_one_member, in_one_cluster
 from support.access import AccessCluster
-from support.asking import await_that
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
@@ -48,7 +47,7 @@ def test_an_observer_sees_each_leader_and_each_proclamation_through_an_outage(se
 def test_a_deposed_leader_cannot_proclaim(setup: SharedSetup) -> None:
     driver, name = setup.driver(), f'{setup.prefix}leader'
     driver.hold(name, 'first', lead='first', ttl=60)
-    setup.ask('DELETE', f'/v1/locks/{name}?force=true&reason=test')
+    setup.ask('DELETE', f'/v1/locks/{name}?force=true&ask_first=false&reason=test')
     driver.hold(name, 'second', lead='second')
     assert driver.ask('proclaim', hold='first', value='still first')['error'] == 'lost'
     assert driver.end('leave', 'first') == 'lost' and text_of(driver.ask('leader', name=name)) == 'second'
@@ -63,23 +62,12 @@ def test_a_guarded_put_to_the_key_of_an_election_keeps_its_session(setup: Shared
     assert setup.metadata('guarded')['session'] == session and driver.end() is None
 
 
-@at_one_member
-def test_an_election_warns_if_it_overwrites_an_ordinary_key(setup: SharedSetup) -> None:
-    driver, name = setup.driver(), f'{setup.prefix}leader'
-    driver.hold(name, lead='first')
-    assert driver.end() is None and not driver.log()
-    setup.write({name: 'configuration'})
-    driver.hold(name, lead='second')
-    await_that('a warning names the key', lambda: name in driver.log(), 2)
-    assert text_of(driver.ask('leader', 'b', name=name)) == 'second'
-
-
 @functools.partial(in_one_cluster, cluster=functools.partial(AccessCluster, size=1),
                    start=AccessCluster.deny_by_default)
 def test_an_election_needs_permissions_only_for_its_own_name(setup: SharedSetup) -> None:
     cluster, name = setup.cluster, f'{setup.prefix}leader'
     assert isinstance(cluster, AccessCluster)
-    # A candidate of 0.2.0 did not have to read the key.
+    # A candidate does not have to read the key.
     rules = {'observer': [{'config': name, 'allow': ['read']}],
              'candidate': [{'config': name, 'allow': ['write']}, {'locks': name, 'allow': ['acquire']}]}
     drivers = []

@@ -7,9 +7,13 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from e2e.clients.driver import GO
 from support.checkout import ROOT
 from support.run import Run
+
+pytestmark = pytest.mark.untimed
 
 LIBRARY, PAGE = 'clients/go', 'docs/reference/go.md'
 

@@ -30,9 +30,9 @@ def test_a_program_lists_the_holders_and_waiters_of_a_lock_by_name(setup: Shared
 @at_one_member
 def test_the_history_of_a_key_has_exact_values_authors_and_reasons(setup: SharedSetup) -> None:
     driver, key = setup.driver(GAVEL_TEST_AUTHOR='Zoë'), f'{setup.prefix}db'
-    spaced, binary = b64(b'{ "n": 12345678901234567890.10 }'), b64(bytes(range(256)))
+    spaced, lines = b64(b'{ "n": 12345678901234567890.10 }'), b64(b'[\r\n1]\n')
     first = driver.ask('put', key=key, value=spaced, content_type='application/json')['revision']
-    assert driver.ask('swap', key=key, old=spaced, new=binary, author='李雷', reason='100% größer')['succeeded']
+    assert driver.ask('swap', key=key, old=spaced, new=lines, author='李雷', reason='100% größer')['succeeded']
     assert driver.ask('delete', key=key, reason='שלום 🙂')['existed']
     last = driver.ask('put', key=key, value='', author='ann', reason='a%20b')['revision']
     for line_break in ({'author': 'a\nb'}, {'reason': 'a\r\nIf-Match: "1"'}):
@@ -42,7 +42,7 @@ def test_the_history_of_a_key_has_exact_values_authors_and_reasons(setup: Shared
     stored = setup.ask('GET', f'/v1/history?key={key}')['changes']
     changes = driver.ask('history', key=key)['changes']
     assert annotations_of(stored) == annotations_of(changes) == expected
-    assert [each.get('value') for each in changes] == ['', None, binary, spaced]
+    assert [each.get('value') for each in changes] == ['', None, lines, spaced]
     assert [each['revision'] for each in changes] == [each['revision'] for each in stored]
     assert (changes[0]['revision'], changes[-1]['revision']) == (last, first)
     assert driver.ask('history', key=key, limit=3)['changes'] == changes[:3]

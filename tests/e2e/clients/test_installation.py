@@ -46,6 +46,7 @@ def repository_in(setup: Setup) -> Path:
     return repository
 
 
+@pytest.mark.untimed
 def test_python_and_javascript_install_from_their_packages_and_python_from_git(run: Run) -> None:
     with setup_for(run, 'python') as setup:
         folder = setup.cluster.folder

@@ -1,7 +1,9 @@
 """These tests cover what is specific to JavaScript: process exit, callbacks, types and the fixture."""
+import contextlib
 import json
 import os
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
@@ -12,9 +14,12 @@ import pytest
 
 from e2e.clients.driver import Setup
 from e2e.clients.javascript import BLOCK, PACKAGE, one_member
+from support.access import ALL_LOCKS, AccessCluster
 from support.asking import await_that
 from support.checkout import ROOT
+from support.proxy import Fault, FaultPlan, Proxy
 from support.run import Run
+from support.tls import TlsCluster
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
@@ -29,11 +34,12 @@ def in_node(setup: Setup, program: str) -> subprocess.CompletedProcess[str]:
         timeout=30, env={**os.environ, 'GAVEL_ENDPOINTS': f'127.0.0.1:{setup.cluster.members[0].port}'})
 
 
-def test_node_keeps_running_for_a_wait_but_not_for_a_lock_or_a_session(run: Run) -> None:
+def test_node_keeps_running_for_a_wait_but_not_for_a_lock_a_session_or_a_registration(run: Run) -> None:
     with one_member(run) as setup:
         setup.ask('PUT', '/v1/locks/deploy?ttl=2s')
         ran = in_node(setup, '''
             await gavel.session();
+            await gavel.register('key', 'value');
             await gavel.acquire('deploy', {ttl: 60_000, timeout: 60_000, holdAtMost: 60_000, onLost: 'exit'});
             for await (const step of gavel.watch()) break;
             console.log(Date.now() / 1000);''')
@@ -91,12 +97,215 @@ def test_a_loss_stops_the_work_or_else_the_process(run: Run) -> None:
     with one_member(run) as setup:
         ran = in_node(setup, '''
             const {setTimeout: pause} = await import('node:timers/promises');
-            const options = {holdAtMost: 100, onLost: 'exit'};
+            const options = {holdAtMost: 100, ttl: 10_000};
             await gavel.lock('a', options, ({signal}) => pause(60_000, null, {signal}))
                 .catch((error) => console.log(error.name));
             await gavel.lock('b', options, () => pause(60_000));''')
         assert (ran.returncode, ran.stdout) == (122, 'LockLost\n'), ran
         assert not setup.lock('a')['held'] and setup.lock('b')['held']
+
+
+@pytest.mark.parametrize('work', ['for (;;);', 'for (;;) spawnSync("sleep", ["60"]);'])
+def test_a_block_that_never_yields_exits_with_122_before_its_lock_passes_on(run: Run, work: str) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, f'''
+            const {{spawnSync}} = await import('node:child_process');
+            await gavel.lock('a', {{ttl: 10_000}}, async () => {{
+                await fetch(`http://${{process.env.GAVEL_ENDPOINTS}}/v1/locks/a?force=true&author=ada`
+                            + '&reason=stuck', {{method: 'DELETE'}});
+                {work}
+            }});''')
+        assert ran.returncode == 122 and setup.lock('a')['held'], ran
+        assert all(word in ran.stderr for word in ('ada', 'stuck', 'onLost')), ran
+
+
+def test_a_block_in_a_worker_thread_ends_the_process(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const {Worker} = await import('node:worker_threads');
+            new Worker(`import('${process.cwd()}/src/node/index.js').then(({Gavel}) =>
+                new Gavel().lock('a', {ttl: 10_000, holdAtMost: 100}, () => { for (;;); }))`,
+                       {eval: true, execArgv: []});''')
+        assert ran.returncode == 122 and setup.lock('a')['held'], ran
+
+
+def test_a_check_in_a_blocked_loop_says_who_asked_for_the_lock_and_why(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            await gavel.lock('a', {ttl: 5000}, async (lock) => {
+                await fetch(`http://${process.env.GAVEL_ENDPOINTS}/v1/locks/a?force=true&author=ada`
+                            + '&reason=gr%C3%BCn', {method: 'DELETE'});
+                for (;;) lock.check();
+            }).catch((error) => console.log(error.message));''')
+        assert ran.returncode == 0 and 'ada' in ran.stdout and 'grün' in ran.stdout, ran
+        assert not setup.lock('a')['held']
+
+
+def test_a_lock_is_nested_across_awaits_and_clients_but_only_while_its_block_runs(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            let later, resume;
+            await gavel.lock('a', () => gavel.lock('b', async () => {
+                await gavel.get('key');
+                for (const client of [gavel, new Gavel()]) {
+                    await client.acquire(['c', 'a']).catch((error) => console.log(error.code));
+                }
+                later = new Promise((resolve) => resume = resolve).then(() => gavel.lock('a', () => 'free'));
+            }));
+            console.log(await gavel.lock('d', () => (resume(), later)));''')
+        assert ran.stdout.split() == ['deadlock', 'deadlock', 'free'], ran
+
+
+def test_a_nested_shared_lock_is_a_deadlock_only_if_it_would_wait(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const nest = () => gavel.lock('a', {shared: true}, () => 'granted').catch((error) => error.code);
+            await gavel.lock('a', {shared: true}, async () => {
+                console.log(await nest());
+                fetch(`http://${process.env.GAVEL_ENDPOINTS}/v1/locks/a?ttl=1m&wait=1m`, {method: 'PUT'});
+                while ((await gavel.inspectLock('a')).queueLength === 0);
+                console.log(await nest());
+            });''')
+        assert ran.stdout.split() == ['granted', 'deadlock'], ran
+
+
+@pytest.mark.parametrize(('rest', 'code'), [('', 0), ('await new Promise(() => {});', 122),
+                                            ('for (;;);', 122)])
+def test_a_loss_kills_the_orphans_of_a_block_but_no_unrelated_child(run: Run, rest: str, code: int) -> None:
+    ttl = 10_000 if code else 5000  # An exit that takes longer than TTL/20 is ended with SIGKILL.
+    with one_member(run) as setup:
+        # An orphan that survives writes to the inherited output, which this test reads to its end.
+        ran = in_node(setup, f'''
+            const {{spawn}} = await import('node:child_process'), {{once}} = await import('node:events');
+            const unrelated = spawn('cat', {{stdio: ['pipe', 'inherit', 'inherit']}});
+            await gavel.lock('a', {{ttl: {ttl}}}, async ({{signal}}) => {{
+                const shell = spawn('sh', ['-c', '(echo >&2; sleep 20; echo orphan); true'],
+                                    {{signal, stdio: ['ignore', 'inherit', 'pipe']}});
+                await once(shell.stderr, 'data');
+                fetch(`http://${{process.env.GAVEL_ENDPOINTS}}/v1/locks/a?force=true&reason=test`,
+                      {{method: 'DELETE'}});
+                await once(shell, 'error');
+                {rest}
+            }}).catch((error) => unrelated.stdin.end(error.name));''')
+        assert (ran.returncode, ran.stdout) == (code, '' if code else 'LockLost'), ran
+
+
+def test_a_closed_session_keeps_its_locks_until_its_blocks_have_ended(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const session = await gavel.session();
+            await gavel.lock('a', {session}, () => gavel.lock('b', {session}, async ({signal}) => {
+                await session.close();
+                block(1000);  // This exceeds the time that work has when its lock has passed on.
+                console.log(signal.aborted);
+            }).catch(async () => console.log((await gavel.inspectLock('a')).holderCount)))
+                .catch((error) => console.log(error.name));''')
+        assert (ran.returncode, ran.stdout.split()) == (0, ['true', '1', 'LockLost']), ran
+        assert not setup.sessions()
+
+
+@pytest.mark.parametrize('fault', [Fault.NONE, Fault.HANG], ids=['denies', 'unreachable'])
+def test_a_holder_returns_to_its_proxy_from_an_advertised_address(run: Run, fault: Fault) -> None:
+    faults = FaultPlan()
+    faults.inject(fault)
+    with AccessCluster(run, 1) as cluster, Proxy(cluster.members[0].port, faults=faults) as advertised, \
+            contextlib.ExitStack() as stack:
+        cluster.members[0].set_option('advertise', f'http://127.0.0.1:{advertised.port}')
+        cluster.deny_by_default()
+        token = cluster.enrol('jobs', ALL_LOCKS).token
+        ran = in_node(Setup(cluster, 'javascript', stack), f'''
+            const {{createServer, request}} = await import('node:http');
+            let leaseStart, end = 0;
+            const proxy = createServer((from, to) => Date.now() < end ? to.destroy() : from.pipe(request(
+                `http://${{process.env.GAVEL_ENDPOINTS}}${{from.url}}`,
+                {{method: from.method, headers: {{...from.headers, authorization: 'Bearer {token}'}}}},
+                (response) => response.pipe(to.writeHead(response.statusCode, response.headers)))));
+            proxy.once('request', () => leaseStart = Date.now());
+            await new Promise((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+            const behind = new Gavel({{endpoints: `127.0.0.1:${{proxy.address().port}}`}});
+            await behind.lock('a', {{ttl: 6000}}, async (lock) => {{
+                end = leaseStart + 3000;  // The first keep-alive is due after 2 s, the loss after 4.5 s.
+                await behind.inspectLock('a');
+                await new Promise((resolve) => setTimeout(resolve, 2000));
+                await lock.confirm();
+            }});
+            process.exit();''')
+        assert ran.returncode == 0 and advertised.passed_bytes, ran
+
+
+def test_an_async_callback_is_awaited_before_its_next_call(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const cache = await gavel.cache('', {async onChange([{key}]) {
+                if (key === 'first') await cache.waitFor(await gavel.put('second', ''));
+                console.log(key);
+                if (key === 'second') await cache.close();
+            }});
+            await gavel.put('first', '');''')
+        assert ran.stdout.split() == ['first', 'second'], ran
+
+
+def test_a_rejected_on_lost_is_a_warning(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const {once} = await import('node:events');
+            const options = {holdAtMost: 500, onLost: () => Promise.reject(new Error('rejected'))};
+            await gavel.lock('a', options, ({signal}) => once(signal, 'abort')).catch(() => {});''')
+        assert ran.returncode == 0 and 'rejected' in ran.stderr, ran
+
+
+def test_a_generator_is_refused_as_a_block_or_a_callback(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            function* steps() {}
+            const calls = [gavel.lock('a', steps), gavel.lead('b', '', async function* () {}),
+                           gavel.lock('c', () => steps()), gavel.acquire('d', {onLost: steps}),
+                           gavel.cache('', {onChange: steps})];
+            for (const {reason} of await Promise.allSettled(calls)) console.log(reason?.name);''')
+        assert ran.stdout.split() == ['TypeError'] * 5 and not setup.sessions(), ran
+
+
+def test_a_burst_of_calls_shares_its_tls_connections(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        cluster.start()
+        program = '''
+            import tls from 'node:tls';
+            import {Gavel} from 'gavel-client';
+            const gavel = new Gavel(), {connect} = tls;
+            let connections = 0;
+            tls.connect = (options) => (connections++, connect(options));
+            await Promise.all(Array.from({length: 1000}, () => gavel.get('key')));
+            console.log(connections);'''
+        ran = subprocess.run(['node', '--input-type=module', '-e', program], cwd=PACKAGE, text=True,
+                             capture_output=True, timeout=60, env={**os.environ, **cluster.environment()})
+        assert ran.returncode == 0 and 0 < int(ran.stdout) <= 600, ran
+
+
+def test_a_waiter_at_a_silent_member_learns_elsewhere_that_its_token_is_revoked(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.deny_by_default()
+        owner, waiter = cluster.enrol('owner', ALL_LOCKS), cluster.enrol('waiter', ALL_LOCKS)
+        given = cluster.members[-1]
+        owner.call('PUT', 'locks/a?ttl=1h')
+        await_that('all are advertised', lambda: given.ask('GET', '/livez', headers={
+            'Known-Endpoints': '0', **waiter.fields()}).headers.get('Gavel-Endpoints', '').count('://') == 3)
+        program = '''
+            import {Gavel} from 'gavel-client';
+            await new Gavel().lock('a', () => {}).catch((error) => console.log(error.status));'''
+        (token := cluster.folder / 'token').write_text(waiter.token)
+        variables = {**os.environ, 'GAVEL_ENDPOINTS': f'127.0.0.1:{given.port}',
+                     'GAVEL_TOKEN_FILE': str(token)}
+        with subprocess.Popen(['node', '--input-type=module', '-e', program], cwd=PACKAGE, env=variables,
+                              stdout=subprocess.PIPE, text=True) as process:
+            try:
+                await_that('it queues', lambda: owner.call('GET', 'locks/a')['queue_length'] == 1)
+                given.send(signal.SIGSTOP)
+                await_that('it is revoked', lambda: cluster.root.ask(
+                    'DELETE', f'access/tokens/{waiter.token_id}').status in (200, 404))
+                assert process.communicate(timeout=80)[0] == '401\n'
+            finally:
+                process.kill()
 
 
 def test_an_invalid_call_is_rejected_before_anything_is_sent(run: Run) -> None:
@@ -114,12 +323,35 @@ def test_an_invalid_call_is_rejected_before_anything_is_sent(run: Run) -> None:
         assert not setup.sessions() and not setup.ask('GET', '/v1/config?prefix=')['items']
 
 
-def test_an_undefined_revision_is_unconditional_and_causes_one_warning(run: Run) -> None:
+def test_an_undefined_or_empty_argument_never_selects_the_widest_meaning(run: Run) -> None:
     with one_member(run) as setup:
-        ran = in_node(setup, "await gavel.put('a', 0, {ifRevision: 0}); await gavel.put('a', 1)")
-        assert ran.stderr == '', ran
-        ran = in_node(setup, "for (const n of [2, 3]) await gavel.put('a', n, {ifRevision: undefined})")
-        assert ran.stderr.count('?? 0') == 1 and setup.ask('GET', '/v1/config/a') == 3, ran
+        ran = in_node(setup, '''
+            const {rejects} = await import('node:assert'), put = {key: 'a', value: 2};
+            await gavel.put('a', 1);
+            for (const call of [
+                ...['ifRevision', 'guard', 'session'].map((it) => () => gavel.put('a', 2, {[it]: undefined})),
+                ...['ifRevision', 'guard'].map((it) => () => gavel.delete('a', {[it]: undefined})),
+                ...['token', 'tokenFile', 'jwtFile', 'ca', 'cert'].map((it) => () => new Gavel({[it]: ''})),
+                () => gavel.delete('a', {recursive: 'false'}),
+                () => gavel.transact([], [{put}], [], {guard: undefined}),
+                () => gavel.transact([{key: 'a', exists: true, revision: undefined}], [{put}]),
+                () => gavel.transact([], [{put: {...put, session: undefined}}]),
+                () => gavel.entries(undefined).next(), () => gavel.watch(undefined).next(),
+                () => gavel.acquire('a', {timeout: -1}),
+            ]) await rejects(async () => call(), TypeError, String(call));''')
+        assert ran.returncode == 0 and setup.ask('GET', '/v1/config/a') == 1, ran
+
+
+def test_a_caller_cannot_change_the_bytes_in_a_cache(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const cache = await gavel.cache('', {onChange: ([{entry}]) => entry.value.fill(0x30)});
+            await cache.waitFor(await gavel.put('a', 'secret'));
+            const snapshot = cache.snapshot();
+            for (const entry of [cache.get('a'), snapshot.get('a'), ...snapshot]) entry.value.fill(0x30);
+            console.log(cache.get('a').text(), snapshot.get('a').text());
+            await cache.close();''')
+        assert ran.stdout.split() == ['secret', 'secret'], ran
 
 
 def test_a_cache_outlives_failing_callbacks_and_can_be_closed_by_one(run: Run) -> None:
@@ -206,6 +438,7 @@ def test_the_fixture_starts_an_isolated_member_and_removes_it(run: Run, tmp_path
     assert ran.returncode == 1 and 'GAVELD' in ran.stderr and not list(tmp_path.iterdir()), ran
 
 
+@pytest.mark.untimed
 def test_the_reference_is_current_and_needs_a_comment_for_each_name(tmp_path: Path) -> None:
     def check() -> subprocess.CompletedProcess[str]:
         return subprocess.run([copy / 'reference', '--check'], text=True, capture_output=True, timeout=60)
@@ -220,6 +453,7 @@ def test_the_reference_is_current_and_needs_a_comment_for_each_name(tmp_path: Pa
         assert (ran := check()).returncode == 1 and complaint in ran.stderr, ran
 
 
+@pytest.mark.untimed
 def test_the_declarations_compile_a_typical_program_and_match_the_code() -> None:
     with tempfile.TemporaryDirectory() as folder:
         # tsc reads no JavaScript in node_modules, so the package is copied twice.
@@ -227,6 +461,7 @@ def test_the_declarations_compile_a_typical_program_and_match_the_code() -> None
             shutil.copytree(PACKAGE, Path(folder, place))
         shutil.copy(Path(__file__).with_name('typical.mts'), Path(folder, 'typical.mts'))
         ran = subprocess.run([TOOLS / '.bin/tsc', '--noEmit', '--strict', '--allowJs', '--checkJs',
-                              '--module', 'node16', '--typeRoots', TOOLS / '@types', 'typical.mts'],
+                              '--module', 'nodenext', '--typeRoots', TOOLS / '@types', '--types', 'node',
+                              'typical.mts'],
                              cwd=folder, text=True, capture_output=True)
         assert ran.returncode == 0, ran.stdout

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from e2e.clients.driver import Driver, Setup, b64, in_each_language
+from e2e.clients.driver import Driver, Setup, SharedSetup, at_one_member, b64, in_each_language
 from support.proxy import Fault, Rejection
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
@@ -262,3 +262,13 @@ def test_a_client_connects_over_tls_with_a_token_or_over_the_unix_socket(setup: 
 def test_the_scheme_of_an_endpoint_is_case_insensitive(setup: Setup) -> None:
     driver = setup.driver(GAVEL_ENDPOINTS=f'HTTP://127.0.0.1:{setup.cluster.members[0].port}')
     assert 'error' not in driver.ask('put', key='k', value='')
+
+
+@at_one_member
+def test_a_recursive_delete_takes_a_tree_but_never_the_empty_name(setup: SharedSetup) -> None:
+    driver, app = setup.driver(), f'{setup.prefix}app'
+    setup.write({f'{app}/a': 'v', f'{app}/b/c': 'v', f'{app}le': 'v'})
+    for name in ('', '/'):
+        assert 'error' in driver.ask('delete', key=name, recursive=True)
+    assert driver.ask('delete', key=f'{app}/', recursive=True)['existed']
+    assert [each['key'] for each in setup.entries(setup.prefix)] == [f'{app}le']

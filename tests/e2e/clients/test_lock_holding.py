@@ -160,7 +160,7 @@ def test_8_a_member_that_has_died_hides_no_loss(setup: Setup) -> None:
     driver = setup.driver(GAVEL_ENDPOINTS=endpoints)
     driver.hold(ttl=60)
     setup.cluster.members[0].kill()
-    setup.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
+    setup.ask('DELETE', '/v1/locks/deploy?force=true&ask_first=false&reason=test')
     setup.ask('PUT', '/v1/locks/deploy?ttl=5m')
     assert driver.end() == 'lost'
 
@@ -188,26 +188,26 @@ def test_10_a_lock_that_an_operator_broke_is_lost_and_fenced_off(setup: Setup) -
         token = driver.hold(ttl=30)['token']
         assert setup.lock()['holders'][0]['token'] == token and 'error' not in driver.ask('guarded')
         setup.ask('DELETE', '/v1/config/guarded')
-        setup.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
+        setup.ask('DELETE', '/v1/locks/deploy?force=true&ask_first=false&reason=test')
         assert order == 'leave' or driver.ask(order)['error'] == driver.ask('check')['error'] == 'lost'
         assert driver.end() == 'lost' and not setup.ask('GET', '/v1/config?prefix=')['items']
 
     # The session stays alive, because it holds the other lock.
     driver.send('hold', 'both', names=['one', 'two'], ttl=30)
     driver.take('held', 'both')
-    setup.ask('DELETE', '/v1/locks/one?force=true&reason=test')
+    setup.ask('DELETE', '/v1/locks/one?force=true&ask_first=false&reason=test')
     assert driver.end('leave', 'both') == 'lost' and not setup.sessions()
     driver.send('hold', 'both', names=['one', 'two'], ttl=TTL)
     driver.take('held', 'both')
-    setup.ask('DELETE', '/v1/locks/two?force=true&reason=test')
+    setup.ask('DELETE', '/v1/locks/two?force=true&ask_first=false&reason=test')
     driver.take('lost', 'both', TTL / 2)
 
 
 @in_each_language
-def test_1_a_break_with_ask_first_frees_the_lock_when_the_block_has_ended(setup: Setup) -> None:
+def test_1_a_break_frees_the_lock_when_the_block_has_ended(setup: Setup) -> None:
     driver = setup.driver()
     driver.hold(ttl=9)
-    setup.ask('DELETE', '/v1/locks/deploy?force=true&ask_first=true&reason=test')
+    setup.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
     driver.take('lost')
     assert setup.lock()['held']
     assert driver.end() == 'lost' and not setup.lock()['held']

@@ -126,7 +126,7 @@ def test_a_holder_that_is_asked_first_keeps_the_lock_until_its_session_expires(r
         kept = first.ask('POST', f'/v1/sessions/{session}/keepalive').json()
         assert kept['held'] == [{'name': 'a', 'token': token}] and kept['revision'] >= token
 
-        assert second.ask('DELETE', '/v1/locks/a?force=true&ask_first=true&reason=why').status == 202
+        assert second.ask('DELETE', '/v1/locks/a?force=true&reason=why').status == 202
         assert second.ask('GET', '/v1/locks/a').json()['holders'][0]['asked_to_let_go']['reason'] == 'why'
 
         def is_free() -> bool:
@@ -136,7 +136,7 @@ def test_a_holder_that_is_asked_first_keeps_the_lock_until_its_session_expires(r
 
         await_that('it has lapsed', is_free, 8)
         assert time.monotonic() - sent >= 3
-        assert second.ask('DELETE', '/v1/locks/a?force=true&ask_first=true&reason=why').status == 409
+        assert second.ask('DELETE', '/v1/locks/a?force=true&reason=why').status == 409
 
 
 def test_gavel_lock_releases_the_lock_when_it_is_asked_to(run: Run) -> None:
@@ -148,7 +148,7 @@ def test_gavel_lock_releases_the_lock_when_it_is_asked_to(run: Run) -> None:
             await_that('it holds', lambda: member.ask('GET', '/v1/locks/a').json()['held'])
             subprocess.run([*gavel, 'locks', 'break', 'a', '--ask-first', '--reason=why'], check=True)
             assert holder.wait(20) == 122
-        assert member.ask('GET', '/v1/locks/a').json()['last_release']['reason'] == 'released'
+        assert member.ask('GET', '/v1/locks/a').json()['last_release']['reason'] == 'forced'
 
 
 def test_a_beacon_ends_a_session_and_a_wildcard_is_not_a_content_type(run: Run) -> None:
@@ -174,7 +174,7 @@ def test_the_stream_for_browsers_has_the_same_events_without_names(run: Run) -> 
         return blocks
 
     with Cluster(run, 1) as cluster:
-        cluster.start()
+        cluster.start_idle()
         member = cluster.members[0]
         since = member.ask('GET', '/v1/watch?prefix=&wait=0').json()['position']
         puts = [{'put': {'key': key, 'value': '\n\nevent: put\ndata: {'}} for key in 'ab']

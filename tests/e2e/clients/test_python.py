@@ -55,6 +55,16 @@ def test_11_a_forked_child_holds_nothing_and_releases_nothing(run: Run) -> None:
         pass
 
 
+@pytest.mark.parametrize('language', ['python', 'asyncio'])
+def test_a_killed_waiter_leaves_the_queue_long_before_its_session_expires(run: Run, language: str) -> None:
+    with setup_for(run, language, cluster=one_member) as setup:
+        setup.ask('PUT', '/v1/locks/deploy?ttl=5m')
+        (driver := setup.driver()).send('hold', names=['deploy'], ttl=300)
+        setup.await_queue(1)
+        driver.process.kill()
+        setup.await_queue(0)
+
+
 def test_a_forked_child_writes_under_its_own_client_id(run: Run) -> None:
     with setup_for(run, 'python') as setup:
         with program(setup, '''
@@ -244,13 +254,20 @@ def test_a_timeout_limits_each_call_and_stop_ends_each_wait(run: Run) -> None:
             threading.Timer(0.3, stop.set).start()
             return stop
 
+        def until_stopped(follow):
+            steps = follow('deploy', stop=(stop := threading.Event()))
+            first = next(steps)
+            threading.Timer(0.3, stop.set).start()
+            return [first, *steps]
+
         gavel = Gavel()
-        with gavel.lead('deploy', 'first') as leader:
-            TestCase().assertRaises(Cancelled, gavel.lock, 'deploy', stop=soon())
-            TestCase().assertRaises(Cancelled, gavel.lead, 'deploy', 'second', stop=soon())
-            assert gavel.inspect_lock('deploy').queue_length == 0
-            assert [each.text for each in gavel.observe('deploy', stop=soon())] == ['first']
-            assert len(list(gavel.watch('deploy', stop=soon()))) == 2
+        leader = gavel.lead('deploy', 'first')
+        TestCase().assertRaises(Cancelled, gavel.lock, 'deploy', stop=soon())
+        TestCase().assertRaises(Cancelled, gavel.lead, 'deploy', 'second', stop=soon())
+        assert gavel.inspect_lock('deploy').queue_length == 0
+        assert [each.text for each in until_stopped(gavel.observe)] == ['first']
+        assert len(until_stopped(gavel.watch)) == 2
+        assert leader.release()
             '''):
         pass
 
@@ -263,7 +280,7 @@ def test_a_lock_whose_loss_cancels_the_wait_for_a_thread_is_not_released_early(r
             with TestCase().assertLogs('gavel') as logs, TestCase().assertRaises(LockLost):
                 async with gavel.lock('deploy', ttl=5, hold_at_most=0.1) as lock:
                     await asyncio.to_thread(may_end.wait, 20)
-            assert any('thread' in line for line in logs.output)
+            assert any('still running' in line for line in logs.output)
             assert (await gavel.inspect_lock('deploy')).holders[0].token == lock.token
             may_end.set()
             async with gavel.lock('deploy', timeout=15):
@@ -469,16 +486,52 @@ def test_under_gevent_a_tls_write_to_a_frozen_member_times_out(run: Run, tmp_pat
                 process.kill()
 
 
-def test_an_ignored_revocation_list_causes_a_warning(run: Run, tmp_path: Path) -> None:
+def test_a_corrupt_revocation_list_raises_only_value_error(run: Run, tmp_path: Path) -> None:
     authority = Authority(tmp_path / 'ca')
     listed = authority.revoke(authority.sign('member').with_suffix('.crt'))
-    (tmp_path / 'trusted.crt').write_bytes(authority.file.read_bytes() + listed.read_bytes())
     with setup_for(run, 'python', cluster=one_member) as setup, program(setup, f'''
-        import logging.handlers, queue
+        import base64, contextlib
+        from gavel.revocation import revoked_by
+        der = base64.b64decode(''.join(open('{listed}').readlines()[1:-1]))
+        assert len(revoked_by(der)) == 1
+        for at in range(len(der)):
+            for middle in (b'', *(bytes([each]) for each in (0, 2, 0x30, 0x31, 0x7f, 0x80, 0x84, 0xff))):
+                for changed in (der[:at] + middle, der[:at] + middle + der[at + 1:]):
+                    with contextlib.suppress(ValueError):
+                        revoked_by(changed)
+            '''):
+        pass
+
+
+def test_a_missing_or_mistyped_option_is_refused_by_name_before_anything_is_sent(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        import datetime, inspect, math
         from unittest import TestCase
-        logging.getLogger('gavel').addHandler(logging.handlers.QueueHandler(records := queue.Queue()))
-        TestCase().assertRaises(Unavailable, Gavel(ca='{tmp_path}/trusted.crt').get, 'key', timeout=0.2)
-        assert 'revocation list' in records.get(timeout=10).message
+
+        def refuses(call, *arguments, **option):
+            with TestCase().assertRaisesRegex((TypeError, ValueError), f'^{next(iter(option))} '):
+                if inspect.iscoroutine(result := call(*arguments, **option)):
+                    asyncio.run(result)
+
+        for gavel in (Gavel(), AsyncGavel()):
+            for name in ('if_revision', 'guard', 'session'):
+                refuses(gavel.put, 'a', '', **{name: None})
+            for option in ({'if_revision': None}, {'guard': None}, {'recursive': 'false'}):
+                refuses(gavel.delete, 'a', **option)
+            refuses(gavel.transact, [], [{'put': {'key': 'a', 'value': ''}}], guard=None)
+            for timeout in (-1, math.nan, '5s', datetime.timedelta(seconds=5)):
+                refuses(gavel.acquire, 'a', timeout=timeout)
+            for option in ({'ttl': '5s'}, {'hold_at_most': None}, {'shared': 'false'}):
+                refuses(gavel.acquire, 'a', **option)
+            refuses(gavel.get, 'a', timeout='5s')
+        refuses(Gavel().session, ttl='5s')
+        refuses(Gavel().register, 'a', '', ttl='5s')
+        refuses(Gavel().cache, 'a', timeout='5s')
+        for name in ('token_file', 'jwt_file', 'ca', 'cert', 'cert_key'):
+            refuses(Gavel, **{name: ''})
+        TestCase().assertRaises(GavelError, Gavel().transact, [{'key': 'a', 'revision': None}],
+                                [{'put': {'key': 'a', 'value': ''}}])
+        assert not list(Gavel().entries())
             '''):
         pass
 
@@ -506,6 +559,7 @@ def test_the_fixtures_start_and_stop_a_member_whatever_the_environment_says(run:
 
 
 @pytest.mark.smoke
+@pytest.mark.untimed
 def test_the_reference_is_current_and_requires_docstrings(tmp_path: Path) -> None:
     def check(root: Path) -> int:
         return subprocess.run([root / 'clients/python/reference', '--check']).returncode

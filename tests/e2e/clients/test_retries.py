@@ -2,7 +2,6 @@
 
 The numbers in their names refer to the guarantees in docs/clients.md.
 """
-import functools
 import time
 
 import pytest
@@ -13,7 +12,6 @@ from support.proxy import Fault, Rejection
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
-LAST_LEVEL_WITH_THREE_REQUESTS = 7
 TTL = 30  # This is the longest TTL with which a try opens its own session.
 ACQUIRE, OPEN, CLOSE = 'PUT /v1/locks', 'POST /v1/sessions', 'DELETE /v1/sessions'
 
@@ -59,22 +57,15 @@ def test_a_held_lock_is_tried_once_and_then_waited_for(setup: Setup) -> None:
     assert routes(sent) == [ACQUIRE, OPEN, ACQUIRE]
 
 
-@functools.partial(in_each_language, level=LAST_LEVEL_WITH_THREE_REQUESTS)
-def test_an_older_cluster_takes_three_requests_and_is_checked_once_a_minute(setup: Setup) -> None:
-    driver, three = setup.driver(), [OPEN, ACQUIRE, CLOSE]
-    assert requests_of_a_hold(setup, driver, timeout=0) == [ACQUIRE, *three]
-    assert requests_of_a_hold(setup, driver) == three
-    driver.ask('sleep', seconds=61)
-    assert requests_of_a_hold(setup, driver, ttl=TTL - 7, lock_delay=7) == [ACQUIRE, *three]
-    driver.ask('sleep', seconds=61)
-    assert requests_of_a_hold(setup, driver, Rejection(409, 'needs-level')) == [ACQUIRE, *three]
-    driver.ask('sleep', seconds=61)
+@in_each_language
+def test_a_late_try_does_not_remove_a_waiter_from_the_queue(setup: Setup) -> None:
+    driver = setup.driver()
     driver.send('hold', names=['one', 'two'])
     driver.take('held')
 
-    # A late try would remove its session from the queue.
+    # With this TTL, the session is opened first, and the try is the second request.
     driver.faults.script(Fault.NONE, Fault.DELAY_REQUEST)
-    driver.send('hold', 'b', names=['one'])
+    driver.send('hold', 'b', names=['one'], ttl=TTL + 1)
     order = setup.await_queue(1, 'one')
     assert driver.faults.held_back
     driver.faults.deliver()
@@ -110,7 +101,7 @@ def test_4_a_retry_whose_grant_has_ended_acquires_again(setup: Setup) -> None:
 
     def revoke_before_the_repeat(_: bytes) -> Fault:
         revoked.append(setup.lock()['holders'][0]['token'])
-        setup.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
+        setup.ask('DELETE', '/v1/locks/deploy?force=true&ask_first=false&reason=test')
         driver.faults.script()
         return Fault.NONE
 

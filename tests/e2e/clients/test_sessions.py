@@ -1,22 +1,15 @@
 """These tests cover the loss of a session, registrations, and the safeguards of the locks in a session."""
-import contextlib
-import functools
-import os
-import select
-import signal
 import time
 
 import pytest
 
 from e2e.clients.driver import Driver, SharedSetup, at_one_member, b64
 from support.asking import await_that
-from support.levels import RELEASES
 from support.proxy import Fault
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
 TTL = 5  # A shorter one causes a warning.
-LEVEL_OF_0_2_0 = RELEASES[1]
 
 
 def await_keep_alives(driver: Driver, count: int) -> None:
@@ -90,60 +83,11 @@ def test_a_registration_restores_its_key_after_each_loss_until_it_is_closed(setu
 
 
 @at_one_member
-def test_a_registration_does_not_undo_what_another_client_writes(setup: SharedSetup) -> None:
-    driver = setup.driver()
-    values = {f'{setup.prefix}overwritten': 'other', f'{setup.prefix}deleted': None}
-    for key in values:
-        driver.send('register', key, key=key, value=b64(b'own'), ttl=TTL)
-        driver.take('registered', key)
-    setup.write(values)
-    expected = setup.entries(setup.prefix)
-    await_keep_alives(driver, 2 * len(values))
-    for key in values:
-        assert setup.entries(setup.prefix) == expected and driver.end('cancel', key) is None
-    assert setup.entries(setup.prefix) == expected
-
-
-@at_one_member
 def test_a_forced_release_is_noticed_among_more_than_1024_locks(setup: SharedSetup) -> None:
     driver = setup.driver()
     id, name = hold_more_than_1024_locks(setup, driver)[-1]
     await_keep_alives(driver, 2)
     assert not driver.log()
-    setup.ask('DELETE', f'/v1/locks/{name}?force=true&reason=test')
+    setup.ask('DELETE', f'/v1/locks/{name}?force=true&ask_first=false&reason=test')
     driver.take('lost', id, TTL)
     assert not [each for each in driver.events if each['event'] == 'lost']
-
-
-@functools.partial(at_one_member, level=LEVEL_OF_0_2_0)
-def test_a_truncated_list_of_locks_causes_one_warning_and_is_still_compared(setup: SharedSetup) -> None:
-    driver = setup.driver()
-    id, name = hold_more_than_1024_locks(setup, driver)[0]
-    await_keep_alives(driver, 3)
-    assert len(driver.log().splitlines()) == 1
-    setup.ask('DELETE', f'/v1/locks/{name}?force=true&reason=test')
-    driver.take('lost', id, TTL)
-    assert not [each for each in driver.events if each['event'] == 'lost']
-
-
-@at_one_member
-def test_on_lost_exit_also_kills_the_descendants_and_no_other_process(setup: SharedSetup) -> None:
-    driver, neighbour, name = setup.driver(), setup.driver(), f'{setup.prefix}deploy'
-    file = setup.cluster.folder / f'{setup.language}.pid'
-    driver.hold(name, ttl=TTL, on_lost='exit')
-    # The grandchild ignores SIGTERM, and has a process group of its own.
-    script = 'trap "" TERM; setsid sleep 60 & echo $! > "$0"; wait'
-    child = driver.ask('spawn', 'spawn', argv=['sh', '-c', script, str(file)])['pid']
-    await_that('the grandchild runs', lambda: file.exists() and file.read_text().endswith('\n'), 10)
-    descendants = [os.pidfd_open(pid) for pid in (child, int(file.read_text()))]
-    try:
-        setup.ask('DELETE', f'/v1/locks/{name}?force=true&ask_first=true&reason=test')
-        assert driver.process.wait(2 * TTL) == 122
-        await_that('the descendants have exited',
-                   lambda: len(select.select(descendants, [], [], 0)[0]) == len(descendants), 1)
-        assert 'error' not in neighbour.ask('get', key=name)
-    finally:
-        for descendant in descendants:
-            with contextlib.suppress(ProcessLookupError):
-                signal.pidfd_send_signal(descendant, signal.SIGKILL)
-            os.close(descendant)

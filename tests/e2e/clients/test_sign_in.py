@@ -7,7 +7,7 @@ import signal
 import time
 from collections.abc import Callable
 
-from e2e.clients.driver import Driver, SharedSetup, at_one_member, in_one_cluster
+from e2e.clients.driver import Driver, SharedSetup, in_one_cluster
 from support.access import ALL_KEYS, ALL_LOCKS, AccessCluster
 from support.asking import await_that
 from support.jwt import JwtIssuer
@@ -52,7 +52,7 @@ class Workload:
         (self.folder / '..new').symlink_to(version.name)
         (self.folder / '..new').rename(self.folder / '..data')
 
-    def driver(self, **variables: str) -> Driver:
+    def driver(self, **variables: str | None) -> Driver:
         def choose(request: bytes) -> Fault | Rejection:
             self.sent.append(request)
             return self.on_sign_in if request.startswith(SIGN_IN) else Fault.NONE
@@ -96,13 +96,13 @@ def test_concurrent_first_requests_share_one_sign_in(setup: SharedSetup) -> None
 def test_a_replaced_file_is_used_by_the_next_request(setup: SharedSetup) -> None:
     workload = Workload(setup)
     driver = workload.driver()
-    jwts = [workload.issuer.mint() for _ in range(4)]
-    for jwt, encoding in zip(jwts, ('ascii', 'utf-8-sig', 'utf-16', 'utf-16-be')):
+    jwts = [workload.issuer.mint() for _ in range(2)]
+    for jwt, encoding in zip(jwts, ('ascii', 'utf-8-sig')):
         workload.project(f' {jwt}\r\n'.encode(encoding))
         assert 'error' not in workload.put(driver)
-    assert workload.sign_ins() == jwts and len(workload.used_tokens()) == 4
+    assert workload.sign_ins() == jwts and len(workload.used_tokens()) == 2
 
-    for unusable in None, b'', jwts[0].encode()[:30]:
+    for unusable in None, b'', jwts[0].encode()[:30], workload.issuer.mint().encode('utf-16'):
         workload.project(unusable)
         assert 'error' not in workload.put(driver)
     assert workload.sign_ins() == jwts
@@ -265,7 +265,7 @@ def test_an_unusable_jwt_causes_an_error_that_names_the_file_but_not_the_jwt(set
 
     mistaken = workload.put(workload.driver(GAVEL_JWT_FILE=valid))
     assert mistaken['error'] == 'bad-file' and valid.split('.')[2] not in mistaken['message']
-    as_token = workload.put(workload.driver(GAVEL_JWT_FILE='', GAVEL_TOKEN_FILE=file))
+    as_token = workload.put(workload.driver(GAVEL_JWT_FILE=None, GAVEL_TOKEN_FILE=file))
     assert as_token['error'] == 'bad-file' and 'GAVEL_JWT_FILE' in as_token['message']
 
 
@@ -281,20 +281,8 @@ def test_an_option_overrides_the_environment_and_two_credentials_conflict(setup:
             ({'GAVEL_ENDPOINTS': f'http://0.0.0.0:{setup.cluster.members[0].port}'}, 'requires an https://')):
         assert cause in workload.put(workload.driver(**variables))['message']
     assert not workload.sign_ins()
-    driver = workload.driver(GAVEL_JWT_FILE='', GAVEL_TOKEN_FILE=str(token), GAVEL_TEST_JWT_FILE=jwt)
+    driver = workload.driver(GAVEL_JWT_FILE=None, GAVEL_TOKEN_FILE=str(token), GAVEL_TEST_JWT_FILE=jwt)
     assert 'error' not in workload.put(driver) and len(workload.sign_ins()) == 1
-
-
-@functools.partial(at_one_member, level=7)
-def test_a_member_without_sign_in_causes_an_error_that_says_to_upgrade(setup: SharedSetup) -> None:
-    issuer = JwtIssuer(setup.cluster.folder)
-    file = issuer.write_jwt(issuer.directory / 'token')
-    driver = setup.driver(GAVEL_JWT_FILE=str(file))
-    assert driver.ask('get', key='a')['error'] == 'needs-level'
-    expect_prompt_error(lambda: driver.ask('put', key='a', value=''), 'needs-level', str(file), 'upgrade')
-    for order in 'hold', 'watch', 'cache':
-        driver.send(order, order, **({'names': ['deploy']} if order == 'hold' else {'prefix': ''}))
-        assert driver.take('ended', order)['error'] == 'needs-level'
 
 
 @functools.partial(in_one_cluster, cluster=AccessCluster, start=AccessCluster.deny_by_default)

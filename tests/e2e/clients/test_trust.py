@@ -1,5 +1,7 @@
 """These tests cover revocation lists in the CA file, tokens for a proxy, and empty token files."""
+import base64
 import functools
+import ssl
 import time
 
 from e2e.clients.driver import (Driver, SharedSetup, at_one_member, b64, endpoints_of, for_each_language,
@@ -12,7 +14,7 @@ from support.proxy import Fault
 from support.run import Run
 
 
-def test_a_revoked_member_is_rejected_or_else_causes_one_warning(run: Run) -> None:
+def test_a_revoked_member_is_rejected(run: Run) -> None:
     with SecuredCluster(run) as cluster:
         cluster.start_secured()
         usual, issuer = Table(cluster).usual, cluster.member_issuer
@@ -21,6 +23,8 @@ def test_a_revoked_member_is_rejected_or_else_causes_one_warning(run: Run) -> No
         lists = {'others': issuer.revoke(other, due=-DAY).read_bytes(),
                  'member': issuer.revoke(certificate, due=-DAY).read_bytes(),
                  'issuer': cluster.member_ca.revoke(issuer.file).read_bytes()}
+        der = base64.b64decode(b''.join(lists['member'].splitlines()[1:-1]))
+        lists['corrupt'] = ssl.DER_cert_to_PEM_cert(der[:-9]).replace('CERTIFICATE', 'X509 CRL').encode()
         for revoked, listed in lists.items():
             (cluster.folder / revoked).mkdir()
             for file, contents in {**usual, CA: usual[CA] + listed}.items():
@@ -31,13 +35,10 @@ def test_a_revoked_member_is_rejected_or_else_causes_one_warning(run: Run) -> No
                 variables = variables_for(cluster.folder / revoked, endpoints_of(cluster))
                 with Driver(cluster, language, variables) as driver:
                     driver.send('cache', prefix='', timeout=15 if revoked == 'others' else 2)
-                    if language != 'go':
+                    if revoked == 'others':
                         driver.take('opened')
-                        driver.ask('session', ttl=15)
-                        await_that('a warning is logged', driver.log, 5)
-                        assert driver.log().count('revocation list') == 1
-                    elif revoked == 'others':
-                        driver.take('opened')
+                    elif revoked == 'corrupt':
+                        assert driver.take('ended')['code'] == 'bad-file'
                     else:
                         assert 'revoked' in driver.take('ended')['message']
 

@@ -8,11 +8,11 @@ import type * as Declared from 'gavel-client';
 import type * as InBrowser from './client/src/browser/index.js';
 import type * as InNode from './client/src/node/index.js';
 
-const gavel = new Gavel({endpoints: ['127.0.0.1:7400'], token: 'secret'});
+const gavel = new Gavel({endpoints: ['127.0.0.1:7400'], token: 'secret', discover: false, clusterFingerprint: '0123abcd'});
 const signal = AbortSignal.timeout(60_000);
 
 try {
-    const revision: number = await gavel.lock('deploy', {signal, ttl: 5000, onLost: 'exit'}, async (lock) => {
+    const revision: number = await gavel.lock('deploy', {signal, ttl: 5000, onLost: 'continue'}, async (lock) => {
         lock.check();
         await fetch(`/store?token=${lock.token}`, {signal: lock.signal});
         return gavel.put('build', {number: 7}, {guard: lock, ifRevision: 0});

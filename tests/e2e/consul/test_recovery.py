@@ -47,5 +47,7 @@ def test_a_recovery_from_a_directory_keeps_keys_and_delays_their_locks(run: Run)
         assert (kept['Value'], kept['Flags']) == ('bWU=', 7) and 'Session' not in kept
         assert kept['ModifyIndex'] > index
         session = new.open_session()
+        assert not new.call('PUT', f'kv/folder/?acquire={session}'), 'all locks are paused'
+        assert founder.ask('DELETE', '/v1/lock-pause').ok
         acquired = [new.call('PUT', f'kv/{key}?acquire={session}') for key in ('kept', 'gone', 'folder/')]
         assert acquired == [False, False, True], 'an old holder may still believe in its lock'

@@ -78,7 +78,8 @@ class Terminal:
             print(f'---- {log.name}\n{log.read_text(errors="replace")[-3000:]}')
 
     def with_ports(self, text: str) -> str:
-        return re.sub(r'(?<=127\.0\.0\.1:)\d+', lambda port: str(self.ports.get(int(port[0]), port[0])), text)
+        ports = r'(?:(?<=127\.0\.0\.1:)|(?<=127\.0\.0\.1:740\d:))\d+'
+        return re.sub(ports, lambda port: str(self.ports.get(int(port[0]), port[0])), text)
 
     def printed(self, index: int = -1) -> str:
         return JOB_NOTICE.sub('', self.outputs[index].read_text(encoding='utf-8'))

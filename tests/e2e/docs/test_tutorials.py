@@ -33,7 +33,7 @@ def test_the_secure_tutorial_prints_what_it_shows_and_leaves_nothing_running(ter
 def test_a_restored_secure_cluster_starts_with_the_tls_command_that_recover_prints(terminal):
     *tutorial, clean_up = examples('docs/secure-cluster.md')
     terminal.follow(tutorial)
-    terminal.run('gavel --cert certs/clients/admin.crt backup gavel.backup')
+    terminal.run('gavel --cluster demo backup gavel.backup')
     terminal.follow([clean_up])
     terminal.run('wait')
 
@@ -43,10 +43,10 @@ def test_a_restored_secure_cluster_starts_with_the_tls_command_that_recover_prin
                               f'--peer-address 127.0.0.1:7500 --access keep --accept-loss {cluster_id}')
     commands = re.findall(r'^ +gaveld --data-dir (?:.*\\\n)*.*', next_steps, re.MULTILINE)
     with_tls, = (command for command in commands if '--tls-cert' in command)
-    terminal.run(f'{with_tls} 2>restored.log &')
+    terminal.run(f'ln -s demo/certs certs; {with_tls} 2>restored.log &')
 
     terminal.run('export GAVEL_ENDPOINTS=https://127.0.0.1:7400')
-    terminal.run('gavel --cert certs/clients/admin.crt wait cluster --voters 1')
+    terminal.run('gavel --token-file demo/admin.token wait cluster --voters 1')
     assert terminal.run('gavel --token-file ci.token get app/motd').strip() == 'hello'
     terminal.run('gavel --token-file ci.token put app/motd restored')
     for denied in 'gavel --token-file ci.token put billing/rate 5', 'gavel get app/motd':

@@ -55,7 +55,8 @@ class EphemeralKeys(Keys):
         began = time.monotonic()
         session = self.open_session('1s')
         target = f'/v1/config/{path(key)}'
-        answer = self.write('PUT', f'{target}?session={session}', {}, b'here')
+        headers = {'Content-Type': BYTES} | ({'If-Match': '*'} if self.store.now(key) else {})
+        answer = self.write('PUT', f'{target}?session={session}', headers, b'here')
         if answer.status == 404 and time.monotonic() - began > 1:
             return
         revision = self.changed(answer, NEW, (200, 201))

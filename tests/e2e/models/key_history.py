@@ -53,6 +53,8 @@ class KeyHistory(Keys):
         sides = [self.chance.randint(self.first, self.newest) for _ in range(2)]
         target = f'/v1/history?key={quote(key, safe="")}&from={sides[0]}&to={sides[1]}'
         answer = self.send('GET', target)
+        if not self.store.past.get(key):
+            return self.refusal(answer, 404, 'key-not-found', '404: there is no such key')
         same(200, answer.status, 'With `from` and maybe `to` (else now) it tells the difference')
         before, after = (self.store.at(key, revision) for revision in sides)
         for name, change in (('from', before), ('to', after)):

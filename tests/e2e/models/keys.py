@@ -16,6 +16,7 @@ PAST = 'reads a key or a list as it was when revision N had been executed'
 PAGES = 'of keys all pages are, that of the first one, which the cursor carries'
 TREE = 'deletes `app`, if there is such a key, and all keys that begin with `app/`, at one revision'
 EPHEMERAL = 'A key that is put with `?session=` is deleted when that session ends'
+PERMANENT = 'replaces a permanent key only with a condition such as `If-Match`'
 POLL = 'waits until the key differs (200, or 404 when it is gone)'
 TIME_UP = 'or time is up (304)'
 AHEAD = '`?min_revision=N` waits until this member has executed N'
@@ -126,7 +127,7 @@ class Keys(Model):
         guard, live = self.guarded()
         about, by = self.about()
         headers = about | guard | conditions
-        if value.content_type != BYTES or self.chance.random() < 0.5:
+        if value.content_type != BYTES or self.store.now(key) or self.chance.random() < 0.5:
             headers['Content-Type'] = value.content_type
         session = self.chance.choice(['', '', *self.sessions])
         if not headers and self.chance.random() < 0.1:
@@ -141,6 +142,8 @@ class Keys(Model):
                                 revision=now.revision if now else 0)
         if session == self.ended:
             return self.refusal(answer, 404, 'session-not-found', EPHEMERAL)
+        if session and now and not now.session and not conditions:
+            return self.refusal(answer, 409, 'key-not-ephemeral', PERMANENT)
         revision = self.changed(answer, NEW, (200 if now else 201,))
         change = self.store.put(key, revision, value, by, session)
         self.store.newest = revision
@@ -149,7 +152,7 @@ class Keys(Model):
 
     def put_plainly(self, key: str, data: bytes) -> int:
         """Puts a value without a condition, and returns the version in the response."""
-        answer = self.write('PUT', f'/v1/config/{path(key)}', {}, data)
+        answer = self.write('PUT', f'/v1/config/{path(key)}', {'Content-Type': BYTES}, data)
         revision = self.changed(answer, NEW, (200, 201))
         self.store.newest = revision
         return int(answer.json['version'])
@@ -165,7 +168,7 @@ class Keys(Model):
         if now is None:
             return
         self.client.lose(Request('PUT', f'/v1/config/{path(key)}',
-                                 {'If-Match': f'"{now.revision}"'}, b'perhaps'))
+                                 {'If-Match': f'"{now.revision}"', 'Content-Type': BYTES}, b'perhaps'))
         version = self.put_plainly(key, b'surely')
         if version == now.version + 2:
             answer = self.send('GET', f'/v1/history?key={quote(key, safe="")}&limit=2')
@@ -201,8 +204,11 @@ class Keys(Model):
         guard, live = self.guarded()
         about, by = self.about()
         target = f'/v1/config/{path(key)}?recursive=true'
-        answer = self.write('DELETE', target, guard | about)
         gone = self.store.tree(key)
+        if self.chance.random() < 0.5:
+            gone = [name for name in gone if name != key]
+            key, target = key + '/', target.replace('?', '/?')
+        answer = self.write('DELETE', target, guard | about)
         if not live:
             return self.refusal(answer, 409, 'stale-token', GUARD, token=self.token)
         if not gone:

@@ -303,7 +303,7 @@ class LockUsers(Model):
         lock = self.table.lock(name)
         if not lock.holds:
             return
-        target = f'/v1/locks/{path(name)}?force=true'
+        target = f'/v1/locks/{path(name)}?force=true&ask_first=false'
         same(400, self.send('DELETE', target).status, 'A `reason` is needed.')
         one = self.chance.choice(lock.holds) if self.chance.random() < 0.5 else None
         target += '&reason=hangs%20%C3%A9&author=ada' + (f'&session={one.session}' if one else '')
@@ -405,7 +405,7 @@ class LockUsers(Model):
             expect(time.monotonic() < end, 'a delay', 'none', DELAY)
             time.sleep(0.01)
         self.refusal(self.send('PUT', lock, {}, mine), 409, 'lock-held', DELAY, holder_count=0)
-        answer = self.send('DELETE', f'{lock}?force=true&reason=enough&author=ada')
+        answer = self.send('DELETE', f'{lock}?force=true&ask_first=false&reason=enough&author=ada')
         same(200, answer.status, 'it also ends a lock-delay')
 
     # These operations read locks and sessions.

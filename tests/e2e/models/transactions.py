@@ -13,6 +13,7 @@ from e2e.models.values import (BYTES, JSON, TEXT, Value, Written, compact, draw_
 
 ROLLBACK = ('Value and content type come back as a new version; keys that were deleted are put again, '
             'keys that were created since are deleted, what is as it was is not touched.')
+NO_MATCH = 'It fails if it matches no key, or if an ephemeral key has taken the place of a value'
 DRY_RUN = '`dry_run=true` is refused as the rollback would be'
 TRANSACTION = 'if all conditions hold, what stands in `then` is done, else what stands in `else`'
 IN_ORDER = 'They are done in order, and a get sees what those before it did.'
@@ -37,10 +38,11 @@ class ManyKeys(EphemeralKeys, KeyHistory):
         about, by = self.about()
         body = render({'key' if one else 'prefix': prefix, 'to_revision': revision}).encode()
         keys = [key for key in self.store.past if key == prefix or not one and key.startswith(prefix)]
-        put, gone = [], []
+        put, gone, skipped, hidden = [], [], [], []
         for key in sorted(keys, key=str.encode):
             then, now = self.store.at(key, revision), self.store.now(key)
             if then and then.session or now and now.session:
+                (hidden if then and not then.session else skipped).append(key)
                 continue
             if then and then.value != (now.value if now else None):
                 put.append((key, then.value))
@@ -48,6 +50,10 @@ class ManyKeys(EphemeralKeys, KeyHistory):
                 gone.append(key)
         wanted = {'to_revision': revision, 'restored': len(put), 'deleted': len(gone)}
         answer = self.send('POST', '/v1/rollback?dry_run=true', {}, body)
+        if hidden or skipped == sorted(keys, key=str.encode):
+            refusal = (409, 'key-is-ephemeral') if keys else (404, 'key-not-found')
+            self.refusal(answer, *refusal, DRY_RUN)
+            return self.refusal(self.write('POST', '/v1/rollback', about, body), *refusal, NO_MATCH)
         got = {name: answer.json.get(name) for name in wanted}
         same((200, wanted), (answer.status, got), DRY_RUN)
         kinds = {key: 'put' for key, _ in put} | {key: 'delete' for key in gone}
@@ -115,6 +121,8 @@ class ManyKeys(EphemeralKeys, KeyHistory):
             kind = self.chance.choice(['put', 'put', 'delete', 'get'])
             if kind == 'put':
                 value, stored = self.drawn_value()
+                if self.store.now(key):
+                    value['content_type'] = stored.content_type
                 session = {'session': self.sessions[0]} if self.sessions and len(key) % 3 == 0 else {}
                 steps.append({'put': {'key': key, **value, **session}, 'stored': stored})
             elif kind == 'get' or steps and 'recursive' in steps[0].get('delete', {}):

@@ -54,7 +54,7 @@ export async function switchOn(socket) {
  * @param {{method: string, target: string}} request
  */
 export async function revokedStream(socket, endpoint, request) {
-    await ask(socket, 'PUT', '/v1/access/identities/anonymous', {});
+    await ask(socket, 'PUT', '/v1/access/identities/anonymous', {policies: []});
     const made = await ask(socket, 'POST', '/v1/access/tokens', {identity: own.identity});
     return call(endpoint, {
         ...request,

@@ -1,5 +1,6 @@
 // Chance by a seed: the same seed, the same requests.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
+import {xorshift128plus} from 'pure-rand/generator/xorshift128plus';
 
 export class Chance {
     constructor(seed) {
@@ -29,7 +30,10 @@ export class Chance {
     some(list, percent) {
         return list.filter(() => this.often(percent));
     }
+    // fc.sample() is asynchronous. With a bias factor of 2, every second value favours the extremes.
     sample(arbitrary) {
-        return fc.sample(arbitrary, {seed: this.next() | 0, numRuns: 1})[0];
+        const generator = xorshift128plus(this.next() | 0);
+        generator.jump();
+        return arbitrary.generate(new fc.Random(generator), 2).value;
     }
 }

@@ -26,7 +26,9 @@ export class Judge {
         const mayBeAnything = kind === 'odd' && whateverIsAsked.includes(status);
         if (!exactly && !mayBeAnything) faults.push(`status ${status} is not documented here`);
         const passing = failures.includes(status);
-        if (kind === 'fit' && [400, 405, 415].includes(status)) faults.push(`a request that the document allows is refused: ${problem(answer)}`);
+        // Whether a value without a stated type is valid depends on the type that its key has.
+        const isOfStoredType = status === 400 && /^value-not-.* has the content type /.test(problem(answer));
+        if (kind === 'fit' && [400, 405, 415].includes(status) && !isOfStoredType) faults.push(`a request that the document allows is refused: ${problem(answer)}`);
         if (kind === 'unfit' && status < 400) faults.push(`answered ${status} although ${request.what}`);
         if (kind === 'odd' && !passing) this.expect(expected, status, faults);
         this.head(said, answer, faults);

@@ -1,6 +1,6 @@
 // Requests of an operation: fit (the document allows them), unfit (one thing in them it forbids) and
 // odd (what HTTP allows and hardly anybody sends).
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {odd} from './odd.mjs';
 import {Values} from './values.mjs';
 import {allow} from './unsaid.mjs';

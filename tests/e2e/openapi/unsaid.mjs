@@ -39,6 +39,8 @@ const set = (request, name, value) => {
     drop(request, name);
     request.query.push([name, String(value)]);
 };
+const isForced = request => request.query.some(([name, value]) => name === 'force' && value === 'true');
+const dropForce = request => ['force', 'reason', 'author', 'ask_first'].forEach(name => drop(request, name));
 
 const bodyOf = request => request.body && JSON.parse(request.body);
 const setBody = (request, body) => {
@@ -63,12 +65,15 @@ const rules = {
         for (const each of body.locks) if (each.mode === 'exclusive') delete each.limit;
         setBody(request, body);
     },
+    endSession(request) {
+        if (!isForced(request)) dropForce(request);
+    },
     explainLock(request) {
         if (!has(request, 'token')) drop(request, 'session');
     },
     releaseLock(request, values) {
-        if (!request.query.some(([name, value]) => name === 'force' && value === 'true')) {
-            for (const each of ['force', 'reason', 'author', 'ask_first']) drop(request, each);
+        if (!isForced(request)) {
+            dropForce(request);
             if (!has(request, 'session') && !has(request, 'token')) set(request, 'session', values.fit({$ref: '#/components/schemas/SessionId'}));
         } else if (!request.query.some(([name, value]) => name === 'reason' && value !== '')) {
             set(request, 'reason', 'it hangs');
@@ -153,10 +158,11 @@ const rules = {
     removePolicy: nameOneOfFew,
     setPolicy(request, values, chance) {
         const body = documentOf(request, values, chance);
+        body.operator ??= false;
         for (const rule of body.rules ?? []) {
             const realm = ['config', 'locks'].find(each => each in rule);
             if (!realm) continue;
-            rule[realm] = chance.pick(['', 'app/', 'app']);
+            rule[realm] = chance.pick(['*', 'app/', 'app']);
             rule.allow = rule.allow.filter(each => each !== 'backup' && verbs[realm].includes(each)).concat('read').slice(-16);
         }
         setBody(request, body);
@@ -166,6 +172,7 @@ const rules = {
     setIdentity(request, values, chance) {
         const body = documentOf(request, values, chance);
         if (body.policies && chance.often(80)) body.policies = ['everything'];
+        body.policies ??= [];
         if (body.certificates) body.certificates = body.certificates.map((_, at) => `cn:${request.path.name}${at}`);
         setBody(request, body);
     },
@@ -175,7 +182,8 @@ const rules = {
         setBody(request, body);
     },
     revokeToken(request) {
-        if (request.path.id === own.token) request.path.id = '0'.repeat(16);
+        // The id of a successor would revoke the token in use, too.
+        if (request.path.id.slice(0, 10) === own.token?.slice(0, 10)) request.path.id = '0'.repeat(16);
         drop(request, 'now');
     },
     // The requests go on with the old token.
@@ -188,8 +196,10 @@ const rules = {
     getIssuer: nameOneOfFew,
     removeIssuer: nameOneOfFew,
     setIssuer(request, values, chance) {
-        const body = {...documentOf(request, values, chance), keys: issuer.keys};
-        if (body.rules) body.rules = issuer.rules;
+        const body = {...documentOf(request, values, chance), ...issuer};
+        // A member would contact that address.
+        delete body.keys_url;
+        delete body.keys_ca;
         if (body.token_ttl) body.token_ttl = chance.pick(['1s', '24h']);
         setBody(request, body);
     },
@@ -293,5 +303,9 @@ function spareTheFounders(request, chance) {
 export function allow(request, values, chance) {
     const {id} = request.operation;
     rules[id]?.(request, values, chance);
+    if (!('Gavel-Lock' in request.headers)) delete request.headers['If-Locks-Held'];
+    // A list must have one element for each put.
+    const keepType = request.headers['Keep-Type'];
+    if (keepType) request.headers['Keep-Type'] = keepType.split(',')[0];
     if (changes.includes(id)) spareTheFounders(request, chance);
 }

@@ -1,5 +1,5 @@
 // Values from schemas: fit ones, and ones that are not.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {Document} from './document.mjs';
 
 // Durations that keep the run short, by the name of what they are for. The bounds of the others are
@@ -72,7 +72,8 @@ export class Values {
         if (pattern) return chance.sample(fc.stringMatching(new RegExp(pattern, 'u')));
         for (;;) {
             const made = chance.often(60) ? chance.sample(fc.stringMatching(/^[a-z0-9 -]{1,12}$/)) : chance.sample(unusual);
-            if (component === 'RulePrefix' && /(^|\/)\.{0,2}\//.test(made)) continue;
+            // The text may be a prefix, which cannot have an empty, '.' or '..' segment.
+            if (/(^|\/)\.{0,2}\//.test(made)) continue;
             if (chance.often(3) && maxLength <= 2048) return 'x'.repeat(maxLength);
             if (Buffer.byteLength(made) <= maxLength && made.length >= minLength && printable(made)) return made;
         }

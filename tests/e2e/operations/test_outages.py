@@ -218,20 +218,6 @@ def test_each_thread_is_named_after_its_purpose(run: Run) -> None:
             each.read_text().strip() for each in threads.glob('*/comm')})
 
 
-def test_a_member_keeps_no_pages_of_the_state_that_it_has_loaded(run: Run) -> None:
-    with Cluster(run, 1) as cluster:
-        cluster.start_in_tables()  # Only LMDB tables are mapped into memory; row files are read.
-        member = cluster.members[0]
-        for number in range(40):
-            cluster.write(f'large{number}', 1 << 20)
-        member.stop()
-        cluster.start()
-        assert member.process is not None
-        maps = Path(f'/proc/{member.process.pid}/smaps').read_text()
-        [resident_kib] = re.findall(r'state/data\.mdb\n.*?^Rss: +(\d+)', maps, re.S | re.M)
-        assert int(resident_kib) < 10_000
-
-
 def test_a_sampled_trace_reaches_the_log(run: Run) -> None:
     with Cluster(run, 1, ['--log-traces']) as cluster:
         cluster.start()

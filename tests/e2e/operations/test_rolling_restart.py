@@ -176,7 +176,11 @@ def test_a_replaced_run_keeps_the_record_of_a_rollback(run: Run) -> None:
         first.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
         with Restart(first) as replaced:
             replaced.await_words('the restart lock is held by')
-            with Restart(first, '--going-back'):
+            # The rollback writes its record before it replaces the run, which must not see only the record.
+            replaced.process.send_signal(signal.SIGSTOP)
+            with Restart(first, '--going-back') as back:
+                back.await_words('the restart lock is held by')
+                replaced.process.send_signal(signal.SIGCONT)
                 assert replaced.code() == 125
                 assert first.ask('GET', '/v1/config/gavel/restart/n1').json()['ends_turn']
 

@@ -28,7 +28,7 @@ def restore(cluster: Cluster, backup: bytes) -> Member:
     recover = [str(member.gaveld), 'recover', '-o', 'json', f'--backup={file}']
     cluster_id = json.loads(subprocess.check_output(recover))['backup']['cluster_id']
     subprocess.run([*recover, f'--make-cluster={member.directory}', f'--name={member.name}',
-                    f'--peer-address={member.peer_address}', f'--accept-loss={cluster_id}'],
+                    f'--peer-address={member.peer_address}', f'--accept-loss={cluster_id}', '--access=open'],
                    check=True, capture_output=True, timeout=60)
     return member
 

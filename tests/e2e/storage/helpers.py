@@ -5,7 +5,7 @@ import subprocess
 from collections.abc import Callable
 
 from support.cluster import Cluster
-from support.member import MIB, Member
+from support.member import Member
 from support.run import Run
 
 FAULTS = ['eio', 'enospc', 'short', 'kill']
@@ -57,14 +57,6 @@ def expect_recovery(cluster: Cluster, member: Member, how: str) -> bool:
 def commit(member: Member) -> None:
     """Requests a backup, which makes the member write its state. The member may exit meanwhile."""
     member.ask('GET', '/v1/backup')
-
-
-def has_full_disk(member: Member) -> bool:
-    return bool(member.alarm('disk-full') or member.alarm('disk-full-for-state'))
-
-
-def has_migrated(member: Member) -> bool:
-    return bool(member.row_files()) and (member.directory / 'state/data.mdb').stat().st_size < MIB
 
 
 def leader_first(cluster: Cluster) -> list[Member]:

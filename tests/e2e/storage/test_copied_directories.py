@@ -2,7 +2,7 @@
 import shutil
 import signal
 
-from e2e.storage.helpers import TABLES, has_full_disk, leader_first
+from e2e.storage.helpers import TABLES, leader_first
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import Member
@@ -143,7 +143,7 @@ def test_a_start_record_that_meets_a_full_disk_keeps_what_was_known_of_the_previ
         original.kill()
 
         full.seam.set_full(False)
-        await_that('it has found the room', lambda: not has_full_disk(full))
+        await_that('it has found the room', lambda: not full.alarm('disk-full'))
         assert full.stop() == 0
         full.start()
         copy.start()

@@ -1,18 +1,12 @@
-"""One record of each table is corrupted in turn. Its member refuses to start, or serves correct data."""
-import json
-import os
-import re
+"""One record of each LMDB table is corrupted in turn. Its member refuses to start, or serves correctly."""
 import shutil
 import signal
 import subprocess
-import threading
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from e2e.storage.helpers import serves_backup
-from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
 from support.run import Run
@@ -43,23 +37,10 @@ def flip_a_bit(run: Run, environment: Path, table: str, index: int | None = None
 def places_in(directory: Path) -> Iterator[tuple[str, str, int | None]]:
     """Yields a random record of each table, and every record of `meta`, whose records all differ in kind."""
     for environment in ('log', 'state'):
-        for table in dump('-l', directory / environment).split():
+        for table in dump('-l', directory / 'log').split() if environment == 'log' else ['meta']:
             count = len(records_of(directory / environment, table)[1])
             for index in [*range(count)] if table == 'meta' else [None]:
                 yield environment, table, index
-
-
-def fill_every_table(member: Member) -> None:
-    sessions = [member.ask('POST', '/v1/sessions', b'{"ttl":"1h"}').json()['id'] for _ in range(2)]
-    holder, waiter = (json.dumps({'session': each}).encode() for each in sessions)
-    assert member.ask('PUT', '/v1/locks/deploy', holder, {'Idempotency-Key': 'once'}).ok
-    threading.Thread(target=member.ask, args=('PUT', '/v1/locks/deploy?wait=10m', waiter),
-                     daemon=True).start()
-    await_that('one waits', lambda: member.ask('GET', '/v1/locks/deploy').json()['queue'])
-    token = member.ask('PUT', '/v1/locks/released', holder).json()['token']
-    assert member.ask('DELETE', f'/v1/locks/released?token={token}').ok
-    assert member.ask('PUT', '/v1/quotas/q/', b'{"keys":9}').ok
-    assert member.ask('PUT', '/v1/schemas/s/', b'{"type":"object"}').ok
 
 
 def settle(cluster: Cluster, member: Member) -> None:
@@ -74,8 +55,7 @@ def settle(cluster: Cluster, member: Member) -> None:
 @pytest.mark.campaign
 def test_a_corrupt_record_in_any_table_is_never_served(run: Run) -> None:
     with Cluster(run) as cluster:
-        cluster.start_in_tables()
-        fill_every_table(cluster.members[0])
+        cluster.start()
         settle(cluster, cluster.members[2])
         places = list(places_in(cluster.members[2].directory))
         sound = cluster.folder / 'sound'
@@ -87,7 +67,6 @@ def test_a_corrupt_record_in_any_table_is_never_served(run: Run) -> None:
             flip_a_bit(run, member.directory / environment, table, index)
             member.start()
             if member.serves():
-                assert environment == 'log' or table == 'meta', f'it serves with a damaged row: {place}'
                 cluster.expect_healthy()
                 member.stop()
                 continue
@@ -101,32 +80,6 @@ def test_a_corrupt_record_in_any_table_is_never_served(run: Run) -> None:
                 shutil.rmtree(member.directory)
                 sound.rename(member.directory)
         print(f'  {len(places)} records, {refused} starts refused')
-
-
-def test_a_row_that_the_disk_has_reverted_corrupts_no_backup(run: Run) -> None:
-    """The older row has a valid checksum. Only the hash of the state distinguishes it from the current one.
-    """
-    with Cluster(run) as cluster:
-        member, state = cluster.members[2], cluster.members[2].directory / 'state'
-        rows = []
-        cluster.start_in_tables()
-        for keys in (7, 8):
-            assert member.ask('PUT', '/v1/quotas/q/', b'{"keys":%d}' % keys).ok
-            assert member.stop() == 0
-            (_, row), = records_of(state, 'quotas')[1]
-            rows.append(bytes.fromhex(row))
-            cluster.start()
-        assert serves_backup(run, member)
-        older, present = rows
-        assert older != present and len(older) == len(present)
-
-        with open(state / 'data.mdb', 'r+b') as file:
-            for found in re.finditer(re.escape(present), file.read()):
-                os.pwrite(file.fileno(), older, found.start())
-
-        assert not serves_backup(run, member)
-        await_that('the cause is logged', lambda: 'the state on disk does not match its hash' in member.log())
-        assert serves_backup(run, cluster.members[0])
 
 
 def test_a_corrupt_entry_does_not_keep_a_lagging_member_from_catching_up(run: Run) -> None:

@@ -138,7 +138,15 @@ def test_a_cluster_that_is_bootstrapped_again_issues_other_sessions_and_higher_t
                 each.start()
             assert member.await_ok('/livez')
 
-            assert member.ask('GET', f'/v1/watch?prefix=&wait=20s&since={position}').status == 410
+            # A member refuses watches while its bootstrap or its first election is slow.
+            statuses: list[int] = []
+
+            def is_accepted() -> bool:
+                statuses.append(member.ask('GET', f'/v1/watch?prefix=&wait=20s&since={position}').status)
+                return statuses[-1] != 503
+
+            await_that('it accepts the watch', is_accepted)
+            assert statuses[-1] == 410
             second = member.ask('PUT', '/v1/locks/deploy?ttl=60s').json()
 
             assert second['token'] > first['token']

@@ -184,15 +184,14 @@ def test_a_voter_that_waits_for_its_state_to_be_written_does_not_count_as_alive(
 
 
 def test_a_large_commit_is_written_in_slices_and_a_failed_one_stops_the_member(run: Run) -> None:
-    for start in Cluster.start, Cluster.start_in_tables:
-        with Cluster(run, 1, seam=True) as cluster:
-            member, = cluster.members
-            start(cluster)
-            member.seam.arm(3, 'eio', 'slice:root%data%state')
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        cluster.start()
+        member.seam.arm(3, 'eio', 'slice:root%data%state')
 
-            for number in range(12):
-                cluster.put(f'k{number}', MIB)
+        for number in range(12):
+            cluster.put(f'k{number}', MIB)
 
-            assert member.wait() == 70
-            assert 'Input/output error' in member.log()
-            expect_recovery(cluster, member, 'eio')
+        assert member.wait() == 70
+        assert 'Input/output error' in member.log()
+        expect_recovery(cluster, member, 'eio')

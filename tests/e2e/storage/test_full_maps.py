@@ -64,20 +64,21 @@ def test_a_history_that_fills_the_map_does_not_block_locks(run: Run) -> None:
         await_that('a lock is granted', lambda: member.ask('PUT', '/v1/locks/deploy?ttl=60s').ok)
 
 
-def test_a_stalled_joining_member_pins_only_a_limited_number_of_pages(run: Run) -> None:
+def test_a_stalled_joining_member_pins_only_a_limited_amount_of_space(run: Run) -> None:
     with Cluster(run, 1, ['--state-map-size=64MiB', '--log-map-size=64MiB']) as cluster:
         voter, = cluster.members
-        cluster.start_in_tables()
+        cluster.start()
         cluster.expect_healthy()
         cluster.write('hot', MIB)
         joiner = cluster.add('learner')
         cluster.start()
         joiner.send(signal.SIGSTOP)  # The snapshot that it requested stays open.
 
-        await_that('the voter lets go of it', lambda: cluster.put('hot', MIB).ok
-                   and 'event=snapshots-aborted' in voter.log())
+        for _ in range(150):
+            cluster.write('hot', MIB)
 
         assert voter.file_bytes('state') <= 128 * MIB
-        assert voter.ask('GET', '/v1/backup').ok
+        # A commit that removes key history aborts a backup whose files have been merged meanwhile.
+        await_that('it serves a backup', lambda: voter.ask('GET', '/v1/backup').ok)
         joiner.send(signal.SIGCONT)
         cluster.expect_healthy()

@@ -15,7 +15,6 @@ def test_members_keep_their_data_in_large_pages(run: Run) -> None:
     with Cluster(run) as cluster:
         for member in cluster.members:
             member.environment = {'LD_PRELOAD': str(run.programs / 'large-pages.so')}
-        cluster.start_in_tables()
         for stop in (signal.SIGTERM, signal.SIGKILL, signal.SIGTERM):
             cluster.start()
             for number in range(400):

@@ -69,7 +69,8 @@ def test_recovery_creates_a_cluster_under_a_limit_on_address_space(run: Run) -> 
 
         subprocess.run(['prlimit', f'--as={8 << 30}', member.gaveld, 'recover', f'--name={fresh.name}',
                         f'--data-dir={member.directory}', f'--make-cluster={fresh.directory}',
-                        f'--peer-address=127.0.0.1:{fresh.peer_port}', f'--accept-loss={cluster_id}'],
+                        f'--peer-address=127.0.0.1:{fresh.peer_port}', f'--accept-loss={cluster_id}',
+                        '--access=open'],
                        check=True, stdout=subprocess.DEVNULL)
 
         cluster.members = [fresh]

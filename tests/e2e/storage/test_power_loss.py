@@ -54,7 +54,7 @@ def test_a_volume_that_rejects_direct_writes_loses_nothing(run: Run) -> None:
 def test_the_seam_drops_what_was_not_synced(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
         member, = cluster.members
-        cluster.start()
+        cluster.start_idle()
         cluster.write('synced')
         member.seam.arm(1, 'eio', 'sync:root%data%log%journal')
         assert not cluster.put('only-written').ok

@@ -1,10 +1,10 @@
-"""These tests cover the state in row files: compaction, corruption, and the migration from LMDB tables."""
+"""These tests cover the state in row files: compaction, corruption and shutdowns."""
 import shutil
 import subprocess
 
 import pytest
 
-from e2e.storage.helpers import commit, expect_recovery, fail_each_call, has_migrated
+from e2e.storage.helpers import commit, expect_recovery, fail_each_call, is_quiet
 from support.asking import await_that
 from support.cluster import Cluster
 from support.levels import NEWEST
@@ -55,47 +55,6 @@ def test_no_write_is_lost_whichever_call_of_a_commit_or_compaction_fails(run: Ru
             return expect_recovery(cluster, member, how)
 
     fail_each_call(run, scenario, 3)
-
-
-@pytest.mark.campaign
-def test_no_write_is_lost_whichever_call_of_the_migration_from_tables_fails(run: Run) -> None:
-    def scenario(_: Run, call: int, how: str) -> bool:
-        with Cluster(run, 1, seam=True) as cluster:
-            member, = cluster.members
-            cluster.start_in_tables()
-            for number in range(3):
-                cluster.write(f'k{number}', MIB)
-            commit(member)
-            member.seam.arm(call, how, ':root%data%state')
-            member.ask('POST', '/v1/upgrade')
-            await_that('it has moved or failed', lambda: member.seam.fired() or has_migrated(member))
-            fired = expect_recovery(cluster, member, how)
-            await_that('it rises', lambda: member.ask('POST', '/v1/upgrade').ok)
-            await_that('it has moved', lambda: has_migrated(member))
-            cluster.lose_power()
-            cluster.start()
-            cluster.expect_healthy()
-            return fired
-
-    fail_each_call(run, scenario, 2)
-
-
-def test_three_members_migrate_under_load_and_survive_a_power_loss(run: Run) -> None:
-    with Cluster(run, seam=True) as cluster:
-        cluster.start_in_tables()
-        for number in range(20):
-            cluster.write(f'large/{number}', MIB // 2)
-        await_that('it rises', lambda: cluster.members[0].ask('POST', '/v1/upgrade').ok)
-
-        await_that('all have moved', lambda: cluster.put(f'k{len(cluster.written)}').ok
-                   and all(has_migrated(each) and 'state-migrated' in each.log() for each in cluster.members))
-
-        cluster.lose_power()
-        cluster.start()
-        cluster.expect_healthy()
-        for member in cluster.members:
-            assert member.status()['format_level'] == NEWEST
-            assert member.log().count('event=state-migrated') == 1
 
 
 @pytest.mark.campaign
@@ -219,21 +178,16 @@ def test_a_shutdown_needs_no_disk_space_for_its_records_of_the_peers(run: Run) -
         assert member.stop() == 0
 
 
-def test_members_keep_writing_their_logs_when_freed_blocks_go_to_root(run: Run) -> None:
+def test_members_wait_and_lose_nothing_when_freed_blocks_go_to_root(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
         cluster.start()
         for member in cluster.members:
+            commit(member)  # Otherwise an earlier commit could fail, and the first write would be refused.
             (member.seam.folder / 'rows-full').touch()
         cluster.write('first')
-        await_that('all say so', lambda: all(each.alarm('disk-full-for-state') for each in cluster.members))
+        await_that('all say so', lambda: all(each.alarm('disk-full') for each in cluster.members))
 
-        for number in range(50):
-            cluster.write(f'k{number}')
-        for member in cluster.members:
-            assert 'code=disk-full ' not in member.log()
-            assert (member.directory / 'state/reserve').stat().st_blocks * 512 > 56 * MIB
-        assert not all(cluster.put(f'large{number}', MIB).ok for number in range(40))
-        await_that('one waits', lambda: any(each.alarm('disk-full') for each in cluster.members))
+        assert cluster.put('refused').status == 503
 
         for member in cluster.members:
             (member.seam.folder / 'rows-full').unlink()
@@ -241,3 +195,22 @@ def test_members_keep_writing_their_logs_when_freed_blocks_go_to_root(run: Run) 
         cluster.lose_power()
         cluster.start()
         cluster.expect_healthy()
+
+
+def test_a_backup_that_holds_no_space_continues_when_the_disk_becomes_full(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        cluster.start()
+        for number in range(24):  # These values are more than the socket buffers hold.
+            cluster.write(f'k{number}', MIB)
+        commit(member)
+        await_that('it is quiet', lambda: is_quiet(member))
+        connection = member.connect()
+        connection.request('GET', '/v1/backup')
+        backup = connection.getresponse()
+
+        (member.seam.folder / 'rows-full').touch()
+        cluster.write('last')
+        await_that('it waits for space', lambda: member.alarm('disk-full'))
+
+        assert len(backup.read()) > 24 * MIB and 'event=backups-aborted' not in member.log()

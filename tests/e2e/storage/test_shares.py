@@ -2,6 +2,7 @@
 import json
 from concurrent.futures import ThreadPoolExecutor
 
+from support.asking import await_that
 from support.cluster import Cluster
 from support.member import FOR_MANY_LARGE_VALUES, MIB, Member
 from support.run import Run
@@ -62,3 +63,26 @@ def test_an_alarm_precedes_the_first_rejection_when_one_commit_fills_the_share(r
 
         assert answer.status == 507 and has_warned
         assert member.metric('gavel_state_bytes') >= 8 * MIB
+
+
+def test_a_full_state_shrinks_after_a_delete_without_further_writes(run: Run) -> None:
+    with Cluster(run, 1, ['--state-map-size=64MiB']) as cluster:
+        member, = cluster.members
+        cluster.start()
+
+        def is_rejected(number: int) -> bool:
+            puts = [{'put': {'key': f'old/{number}/{each:0>1000}', 'value': 'v'}} for each in range(100)]
+            status = member.ask('POST', '/v1/transactions', json.dumps({'then': puts}).encode()).status
+            return status == 507
+
+        batches = next(number for number in range(2000) if is_rejected(number))
+        for number in range(batches):
+            member.delete(f'/v1/config/old/{number}?recursive=true')
+
+        def has_space() -> bool:
+            status = member.status()
+            return (status['durable_applied'] == status['applied']
+                    and member.metric('gavel_state_bytes') < 32 * MIB)
+
+        await_that('key history has been shed', has_space)
+        assert member.ask('PUT', '/v1/locks/free?ttl=1m').status == 201

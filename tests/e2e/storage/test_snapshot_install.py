@@ -2,7 +2,7 @@
 import os
 import signal
 
-from e2e.storage.helpers import has_full_disk, serves_backup
+from e2e.storage.helpers import commit, serves_backup
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -68,9 +68,10 @@ def test_no_removal_relies_on_a_member_that_installs(run: Run) -> None:
 
 
 def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
-    """Makes `away` lag, with no disk space for its row files, and stops all members."""
+    """Makes `away` lag, with rows that only its log holds, and stops all members."""
     cluster.start()
-    (away.seam.folder / 'rows-full').touch()
+    commit(away)  # A backup needs a state on disk.
+    away.seam.arm(1, 'stall-alone', '.rows.new')  # With a full disk, it would refuse the writes.
     cluster.write('unwritten', MIB, away)  # Its commit takes several writes.
     cluster.await_log_of(away)
     away.kill()
@@ -79,14 +80,17 @@ def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
     cluster.stop()
 
 
-def hold_a_snapshot_behind_a_commit(cluster: Cluster) -> None:
-    *others, away = cluster.members
-    leave_behind_with_unwritten_rows(cluster, away)
-    (away.seam.folder / 'rows-full').unlink()
+def start_with_a_stalled_commit(away: Member) -> None:
     away.seam.arm(1, 'stall-alone', '.rows.new')
     away.start()
     assert away.await_ok('/livez')
     await_that('its commit stalls', away.seam.fired)
+
+
+def hold_a_snapshot_behind_a_commit(cluster: Cluster) -> None:
+    *others, away = cluster.members
+    leave_behind_with_unwritten_rows(cluster, away)
+    start_with_a_stalled_commit(away)
     for member in others:
         member.start()
     assert all(member.await_ok('/livez') for member in others)
@@ -115,7 +119,7 @@ def test_a_member_that_can_write_nothing_learns_of_its_removal_and_exits_cleanly
         cluster.start()
         full.seam.set_full(True)
         cluster.write('large', MIB, other)
-        await_that('it waits for room', lambda: has_full_disk(full))
+        await_that('it waits for room', lambda: full.alarm('disk-full'))
 
         assert other.ask('DELETE', f'/v1/members/{full.status()["member_id"]}').ok
 
@@ -134,7 +138,7 @@ def test_stale_reads_continue_while_a_snapshot_waits_for_a_commit_on_a_full_disk
         (away.seam.folder / 'rows-full').touch()
         away.seam.disarm()
 
-        await_that('its commit waits', lambda: away.alarm('disk-full-for-state'))
+        await_that('its commit waits', lambda: away.alarm('disk-full'))
         assert away.ask('GET', '/readyz').status == 503
         assert cluster.put('refused', through=away).status == 503
         await_that('nobody counts on it',
@@ -155,9 +159,7 @@ def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: R
         source, other, away = cluster.members
         source.options.append(SMALL_LOG)
         leave_behind_with_unwritten_rows(cluster, away)
-        away.start()
-        assert away.await_ok('/livez')
-        await_that('its commit waits', lambda: away.alarm('disk-full-for-state'))
+        start_with_a_stalled_commit(away)
         source.start()
         await_that('it has fetched', lambda: away.alarm('snapshot-waiting-for-disk'))
 
@@ -167,7 +169,6 @@ def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: R
 
         cluster.write('with-two', through=other)
         assert away.serves() and 'installing' not in away.log()
-        assert 'code=disk-full ' not in away.log(), 'that would cut open backups'
-        (away.seam.folder / 'rows-full').unlink()
+        away.seam.disarm()
         cluster.start()
         cluster.expect_healthy()

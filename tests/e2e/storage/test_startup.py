@@ -49,7 +49,7 @@ def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) 
         cluster.expect_healthy()
 
 
-def test_a_long_log_of_large_values_becomes_one_file_without_a_compaction(run: Run) -> None:
+def test_a_long_log_of_large_values_is_committed_after_a_restart(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
         member = start_with_a_stalled_commit(cluster)
         for number in range(140):
@@ -61,7 +61,7 @@ def test_a_long_log_of_large_values_becomes_one_file_without_a_compaction(run: R
         cluster.start()
 
         await_that('its state is written', lambda: is_quiet(member))
-        assert member.row_files()[0].stat().st_size > 20 * MIB
+        assert sum(file.stat().st_size for file in member.row_files()) > 20 * MIB
         assert 'event=state-rebuilt' not in member.log()
         cluster.lose_power()
         cluster.start()
@@ -85,17 +85,17 @@ def test_a_bootstrap_that_only_the_log_holds_is_committed_although_commands_keep
 
 
 @pytest.mark.unsanitized('a sanitizer reserves terabytes of address space')
-def test_a_start_under_a_low_limit_on_address_space_names_the_map_sizes(run: Run) -> None:
+def test_a_start_under_a_low_limit_on_address_space_names_the_map_size(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, = cluster.members
-        limited = ['prlimit', f'--as={8 << 30}']  # The default maps take 16 GiB each.
+        limited = ['prlimit', f'--as={8 << 30}']  # The log's map takes 16 GiB by default.
 
         ran = subprocess.run([*limited, *member.command()], capture_output=True, text=True, timeout=60)
 
-        advice = 'address space (ulimit -v, LimitAS=) must cover --log-map-size and --state-map-size'
+        advice = 'address space (ulimit -v, LimitAS=) must cover --log-map-size'
         assert ran.returncode == 1 and advice in ran.stderr, ran
 
-        member.options += ['--log-map-size=256MiB', '--state-map-size=512MiB']
+        member.options += ['--log-map-size=256MiB']
         with open(member.log_file, 'ab') as log:
             member.process = subprocess.Popen([*limited, *member.command()], stdout=log, stderr=log)
         cluster.expect_healthy()

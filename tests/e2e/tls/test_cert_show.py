@@ -33,10 +33,9 @@ def test_reformatted_and_concatenated_files_read_like_clean_ones(run: Run) -> No
         first, second = two_certificates(work)
         both, key = first + second, (work.folder / 'certs/member-ca.key').read_text()
         clean = work.cert('show certs/member-ca.crt') + work.cert('show certs/client-ca.crt')
-        texts = [both, both.replace('\n', '\r\n'), both.replace('\n', '\r'), both.replace('\n', ' '),
-                 both.replace('\n', ' \n\n'), textwrap.indent(both, '\t  '), first.strip() + second,
+        texts = [both, both.replace('\n', '\r\n'), both.replace('\n', ' \n'), f'{first}\n{second.strip()}',
                  f'\ufeff{first}\ufeff{second}', f'# BEGIN, END\n{first}{key}subject=two\n{second}the end']
-        for saved in [text.encode() for text in texts] + [both.encode('utf-16'), both.encode('utf-16-be')]:
+        for saved in [text.encode() for text in texts]:
             (work.folder / 'saved').write_bytes(saved)
             assert work.cert('show saved') == clean, saved
         assert work.call('show', '-', '-o', 'value', fed=both).stdout.split() == [
@@ -47,21 +46,23 @@ def test_an_invalid_file_is_rejected_with_the_cause(run: Run) -> None:
     with CertFolder(run) as work:
         first, second = two_certificates(work)
         lines, after = second.splitlines(keepends=True), first.count('\n') + 1
-        block = f'the block that begins at line {after}'
+        malformed = 'has an incomplete or malformed PEM block'
         for text, cause in [
                 ('', 'contains no PEM certificate'),
-                (first + ''.join(lines[:-1]), f'lacks the END line of {block}'),
-                (first + ''.join(lines[:-1]) + first, f'lacks the END line of {block}'),
-                (first + '-----BEGIN ', f'lacks the END line of {block}'),
-                (first + ''.join(lines[1:]), 'has an END without a BEGIN'),
-                (first + '# ' + second, f'has text before the BEGIN at line {after}'),
-                (first + second.replace('\nM', '\n!', 1), f'has invalid Base64 in {block}'),
+                (first + ''.join(lines[:-1]), malformed),
+                (first + ''.join(lines[:-1]) + first, malformed),
+                (first + '-----BEGIN ', malformed),
+                (first + ''.join(lines[1:]), malformed),
+                (first + '# ' + second, malformed),
+                (first + second.replace('\nM', '\n!', 1), malformed),
                 (first + ''.join(lines[:2] + lines[3:]), f'has a corrupt certificate at line {after}'),
                 (first.replace('CERT', 'TRUSTED CERT'), 'has a block at line 1 that is not a plain'),
                 (first + second.replace('CERTIFICATE', 'PKCS7'), f'has a block at line {after} that'),
-                (first + second.replace(' ', '\xa0'),
-                 f'has Base64 without a valid BEGIN at line {after + 1}'),
-                (first + ''.join(lines[1:-1]), 'has Base64 without a valid BEGIN'),
+                (first + second.replace(' ', '\xa0'), malformed),
+                (first + textwrap.indent(second, '\t  '), f'{malformed} (read 1 of 2)'),
+                (first.strip() + second, malformed),
+                (first.replace('\n', ' '), malformed),
+                (first.replace('\n', '\r'), malformed),
                 (ssl.DER_cert_to_PEM_cert(2 * ssl.PEM_cert_to_DER_cert(first)), 'has a corrupt certificate'),
                 (first + 2**20 * ' ', 'is larger than 1 MiB')]:
             (work.folder / 'saved').write_text(text.replace('\n', '\r\n'))
@@ -70,8 +71,9 @@ def test_an_invalid_file_is_rejected_with_the_cause(run: Run) -> None:
         work.openssl('x509 -in certs/member-ca.crt -outform der -out der')
         work.expect_refusal('show der', 'der is in DER')
         work.expect_refusal('show nothing', 'cannot read nothing')
-        (work.folder / 'saved').write_bytes(first.encode('utf-16') + 2 * second.encode())
-        work.expect_refusal('show saved', 'mixes ASCII with UTF-16')
+        for saved in first.encode('utf-16'), first.encode('utf-16-be'), first.encode() + b'# B\xfcro':
+            (work.folder / 'saved').write_bytes(saved)
+            work.expect_refusal('show saved', 'saved is not UTF-8 text')
         key = (work.folder / 'certs/member-ca.key').read_text()
         assert work.call('show', '--', key).stderr == 'gavel: expected a file name, not PEM data\n'
 

@@ -71,12 +71,16 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
         expect_refused_start(member, 'gaveld: expected the path of a file, not its content', 2)
 
 
-def test_files_are_read_in_any_common_encoding(run: Run) -> None:
+def test_files_may_have_a_byte_order_mark_and_cr_lf_but_must_be_utf_8(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
-        for option, encoding in ('tls-cert', 'utf-16'), ('peer-cert', 'utf-8-sig'), ('peer-ca', 'utf-16-be'):
+        for option in 'tls-cert', 'peer-cert', 'peer-ca':
             file = file_of(cluster.members[0], option)
-            file.write_bytes(file.read_text().replace('\n', ' \r\n').encode(encoding))
+            file.write_bytes(file.read_text().replace('\n', ' \r\n').encode('utf-8-sig'))
+        saved = file.read_bytes()
+        file.write_bytes(saved.decode().encode('utf-16-le'))
+        expect_refused_start(cluster.members[0], f'{file.name} is not UTF-8 text', 1)
+        file.write_bytes(saved)
         cluster.start()
         assert cluster.members[0].status()['active_alarms'] == []
 

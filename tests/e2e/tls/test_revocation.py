@@ -7,13 +7,15 @@ from pathlib import Path
 from e2e.tls.helpers import STREAM, has_alarm_with, read_until, reload_failed
 from support.asking import await_that
 from support.authority import DAY, Authority, replace
+from support.levels import NEWEST
+from support.member import Member
 from support.run import Run
-from support.tls import (LOOPBACK, TlsCluster, expect_refused_start, file_of, install, read_all, renew,
-                         set_option)
+from support.tls import (LOOPBACK, TlsCluster, await_log, expect_refused_start, file_of, install, read_all,
+                         renew, set_option)
 
 
-def passes(cluster: TlsCluster, certificate: Path) -> bool:
-    return cluster.ask_with(cluster.context(certificate)).ok
+def passes(cluster: TlsCluster, certificate: Path, member: Member | None = None) -> bool:
+    return cluster.ask_with(cluster.context(certificate), member=member).ok
 
 
 def test_a_list_of_either_port_applies_to_both(run: Run) -> None:
@@ -235,3 +237,44 @@ def test_the_certificate_of_the_client_port_is_checked_against_every_list(run: R
             await_that('it alarms', lambda: reload_failed(member, 'tls-cert.pem is revoked'))
             renew(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK))
             await_that('the alarm ends', lambda: not member.status()['active_alarms'])
+
+
+def test_a_removed_members_key_is_rejected_on_both_ports_and_a_new_key_joins(run: Run) -> None:
+    with TlsCluster(run) as cluster:
+        cluster.secure()
+        cluster.start()
+        first, second, removed = cluster.members
+        old = [file_of(removed, 'peer-cert'), file_of(removed, 'tls-cert')]
+        await_that('the level has risen', lambda: removed.status()['format_level'] == NEWEST)
+        await_log(removed, 'event=member-keys-recorded')
+        assert all(passes(cluster, each) for each in old)
+        with cluster.dial(cluster.context(old[0])) as stream:
+            stream.sendall(STREAM)
+            read_until(stream, b'\r\n\r\n')
+
+            removed.stop()
+            await_that('it is removed', lambda: cluster.gavel('member rm n3').returncode == 0)
+
+            read_all(stream)
+        assert not any(passes(cluster, each) for each in old)
+        removed.start()
+        assert removed.wait() == 0, 'it still learns of its removal'
+        cluster.members.remove(removed)
+
+        # Without client certificates, only the peer port sees the key.
+        set_option(first, 'tls-client-ca')
+        first.stop()
+        second.stop()
+        cluster.start()
+        assert not any(passes(cluster, each, second) for each in old)
+        joiner = cluster.add()
+        for name, value in {'name': 'n3', 'join': f'https://127.0.0.1:{first.port}'}.items():
+            joiner.set_option(name, value)
+        cluster.secure_peers(joiner)
+        install(joiner, 'peer-cert', old[0])
+        joiner.start()
+        await_log(first, 'create one with a new key')
+        assert not joiner.ask('GET', '/readyz').ok
+
+        renew(joiner, 'peer-cert', cluster.member_ca.sign('n3'))
+        await_that('it votes', lambda: joiner.status()['role'] in ('follower', 'leader'))

@@ -5,10 +5,10 @@ from datetime import datetime
 from pathlib import Path
 
 from e2e.upgrades.state import history_of
-from e2e.upgrades.usage import await_level, call, change_binary, expect_one_state, make_leader, start
+from e2e.upgrades.usage import await_level, call, change_binary, expect_one_state, make_leader
 from support.asking import await_that
 from support.cluster import Cluster
-from support.levels import NEWEST, gaveld_of
+from support.levels import NEWEST
 from support.member import Member
 from support.run import Run
 
@@ -64,14 +64,14 @@ def seconds_in(duration: str) -> float:
     return sum(float(number) * units[unit] for number, unit in re.findall(r'([\d.]+)(ms|[hms])', duration))
 
 
-def try_every_error(cluster: Cluster, level: int, from_the_start: bool) -> None:
+def try_every_error(cluster: Cluster) -> None:
     leader = cluster.members[0]
-    await_level(cluster, level)
+    await_level(cluster, NEWEST)
     witness = Witness(leader)
     for error in ERRORS:
         make_leader(leader)
         set_clock(leader, error)
-        for is_restarted in [False, True][:1 + from_the_start]:
+        for is_restarted in False, True:
             if is_restarted:
                 change_binary(cluster, leader, leader.gaveld)
                 make_leader(leader)
@@ -81,27 +81,11 @@ def try_every_error(cluster: Cluster, level: int, from_the_start: bool) -> None:
     expect_one_state(cluster)
 
 
-def test_a_wrong_clock_does_no_harm_at_the_newest_level(run: Run) -> None:
+def test_a_wrong_clock_does_no_harm(run: Run) -> None:
     with Cluster(run) as cluster:
         set_clock(cluster.members[0], ERRORS[2])
         cluster.start()
-        try_every_error(cluster, NEWEST, from_the_start=True)
-
-
-def test_a_wrong_clock_does_no_harm_at_level_1_among_new_binaries(run: Run) -> None:
-    with Cluster(run) as cluster:
-        set_clock(cluster.members[0], 0)
-        start(cluster, *3 * [gaveld_of(1)])
-        for member in cluster.members:
-            change_binary(cluster, member, run.programs / 'gaveld')
-        try_every_error(cluster, 1, from_the_start=True)
-
-
-def test_a_clock_jump_does_no_harm_at_level_1_among_released_binaries(run: Run) -> None:
-    with Cluster(run) as cluster:
-        set_clock(cluster.members[0], 0)
-        start(cluster, run.programs / 'gaveld', gaveld_of(1), gaveld_of(1))
-        try_every_error(cluster, 1, from_the_start=False)
+        try_every_error(cluster)
 
 
 def test_a_member_whose_clock_stood_still_while_it_was_offline_records_no_wrong_time(run: Run) -> None:

@@ -5,11 +5,12 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
-from e2e.upgrades.helpers import read_with_history
+from e2e.upgrades.helpers import expect_release_rejects, read_with_history
 from e2e.upgrades.state import expect_kept
 from e2e.upgrades.usage import expect_one_state, start, use_everything
+from support.asking import await_that
 from support.cluster import Cluster
-from support.levels import gaveld_of
+from support.levels import OLDEST_SERVED, gaveld_of
 from support.run import Run
 
 ENDS: list[Callable[[Cluster], None]] = [
@@ -32,6 +33,7 @@ def expect_to_open_whole(cluster: Cluster, end: Callable[[Cluster], None]) -> No
     end(cluster)
     upgrade_all(cluster)
     for member in cluster.members:
+        assert member.status()['format_level'] == OLDEST_SERVED
         expect_kept(before, read_with_history(member), member.name)
     use_everything(cluster, cluster.members[0])
     expect_one_state(cluster)
@@ -60,6 +62,29 @@ def test_directories_with_a_truncated_log_open_intact(run: Run) -> None:
             for _ in range(40):  # These values are more than the log can hold.
                 cluster.write('filler', 500_000)
             expect_to_open_whole(cluster, end)
+
+
+def test_an_upgraded_member_refuses_the_first_release_and_serves_once_a_quorum_is_upgraded(run: Run) -> None:
+    with old_cluster(run, 3, ['--request-timeout=1s']) as cluster:
+        cluster.start()
+        cluster.write('k')
+        first, second, third = cluster.members
+        await_that('it has the key', lambda: first.ask('GET', '/v1/config/k').ok)
+        first.stop()
+        first.gaveld = run.programs / 'gaveld'
+        first.start()
+
+        await_that('the others are refused', lambda: 'supports format levels only up to 1' in first.log())
+        for method, target in ('GET', 'k'), ('GET', 'k?consistency=stale'), ('PUT', 'k'):
+            assert first.ask(method, f'/v1/config/{target}').json()['code'] == 'not-ready'
+        first.stop()
+        expect_release_rejects(first, 1, OLDEST_SERVED)
+
+        second.stop()
+        cluster.members.remove(third)
+        upgrade_all(cluster)
+        assert first.status()['format_level'] == OLDEST_SERVED
+        cluster.expect_healthy()
 
 
 @pytest.mark.campaign

@@ -1,34 +1,34 @@
 """An operator finalises an upgrade to the newest level. These tests also run the release before and after."""
+import itertools
 import json
 import signal
 import subprocess
 
 from e2e.upgrades.helpers import expect_release_rejects, move_apart, upgrade_binaries
 from e2e.upgrades.state import expect_kept, read_state
-from e2e.upgrades.usage import (await_level, call, change_binary, expect_one_state, finalise_upgrade, gavel,
+from e2e.upgrades.usage import (await_level, call, change_binary, expect_one_state, gavel,
                                 let_sessions_expire, start, start_at_level, use_everything)
 from support.asking import await_that
 from support.cluster import Cluster
-from support.levels import NEWEST, RELEASES, gaveld_of
+from support.levels import NEWEST, PREVIOUS, gaveld_of
 from support.run import Run
 
 
 def test_an_operator_is_guided_through_each_step_and_all_data_is_kept(run: Run) -> None:
     with Cluster(run) as cluster:
-        start(cluster, *3 * [gaveld_of(1)])
+        start_at_level(cluster, PREVIOUS)
         first, *others = cluster.members
         use_everything(cluster, first)
         before = read_state(first)
-        assert 'support only format level 1' in gavel(cluster, 'upgrade', code=125)
 
         change_binary(cluster, first, run.programs / 'gaveld')
         await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
         assert f'n2, n3: its version does not support format level {NEWEST}' in gavel(cluster, 'doctor')
         new, old = (line.split()[9:] for line in gavel(cluster, 'status').splitlines()[1:3])
-        assert new[:2] == ['1', f'1-{NEWEST}'] and int(new[2]) > 0 and old[:2] == ['1', '1'], (new, old)
-        assert gavel(cluster, 'upgrade', code=125).count('supports only format levels up to 1') == 2
-        refusal = gavel(cluster, 'member', 'update', 'n2', '--peer-address=127.0.0.1:1', code=125)
-        assert 'needs-level' in refusal, refusal
+        assert new[:2] == [str(PREVIOUS), f'1-{NEWEST}'] and int(new[2]) > 0, new
+        assert old[:2] == [str(PREVIOUS), f'1-{PREVIOUS}'], old
+        refusal = gavel(cluster, 'upgrade', code=125)
+        assert refusal.count(f'supports only format levels up to {PREVIOUS}') == 2, refusal
 
         for member in others:
             change_binary(cluster, member, run.programs / 'gaveld')
@@ -39,9 +39,9 @@ def test_an_operator_is_guided_through_each_step_and_all_data_is_kept(run: Run) 
         others[0].stop()
         assert 'member 2 (n2) is unreachable' in gavel(cluster, 'upgrade', code=125)
         cluster.start()
-        assert [each.status()['marked_level'] for each in cluster.members] == [1, 1, 1]
+        assert [each.status()['marked_level'] for each in cluster.members] == 3 * [PREVIOUS]
 
-        assert f'upgraded the cluster from format level 1 to {NEWEST}' in gavel(cluster, 'upgrade')
+        assert f'upgraded the cluster from format level {PREVIOUS} to {NEWEST}' in gavel(cluster, 'upgrade')
 
         await_level(cluster, NEWEST)
         assert first.metric('gavel_format_level') == NEWEST
@@ -59,77 +59,50 @@ def test_an_operator_is_guided_through_each_step_and_all_data_is_kept(run: Run) 
         expect_one_state(cluster)
 
 
-def test_the_latest_release_blocks_the_upgrade_and_is_refused_after_it(run: Run) -> None:
-    level = RELEASES[-1]
-    with Cluster(run) as cluster:
-        start_at_level(cluster, level)
-        *others, last = cluster.members
-        for member in others:
-            change_binary(cluster, member, run.programs / 'gaveld')
-        await_that('n3 has reported', lambda: all(
-            call(each, 'GET', 'members/3')['newest_level'] == level for each in others))
-        refusal = gavel(cluster, 'upgrade', code=125)
-        assert refusal.count(f'supports only format levels up to {level}') == 1, refusal
-        assert [each.status()['marked_level'] for each in cluster.members] == 3 * [level]
-
-        change_binary(cluster, last, run.programs / 'gaveld')
-        finalise_upgrade(cluster, level)
-
-        last.kill()
-        expect_release_rejects(last, level)
-        cluster.start()
-        expect_one_state(cluster)
-        joining = cluster.add()
-        joining.gaveld = gaveld_of(level)
-        joining.start()
-        assert joining.wait() == 1 and "does not support the cluster's format level" in joining.log()
-
-
 def test_no_upgrade_begins_while_a_member_has_just_been_rolled_back(run: Run) -> None:
     with Cluster(run) as cluster:
         upgrade_binaries(cluster)
         first, _, last = cluster.members
         assert 'can be upgraded' in gavel(cluster, 'upgrade', '--dry-run')
         last.stop()
-        last.gaveld = gaveld_of(1)
+        last.gaveld = gaveld_of(PREVIOUS)
         cluster.start()
         answer = first.ask('POST', '/v1/upgrade')
         assert answer.status == 409 and json.loads(answer.body)['has_begun'] is False, answer
 
 
-def test_a_new_cluster_reaches_the_newest_level_unless_an_initial_member_runs_the_release(run: Run) -> None:
-    for size in 1, 3:
-        with Cluster(run, size) as cluster:
+def test_a_new_cluster_is_at_the_newest_level_before_it_serves(run: Run) -> None:
+    for size, options in itertools.product((1, 3), ([], ['--first-revision=1'])):
+        with Cluster(run, size, options) as cluster:
             cluster.start()
             assert [each.status()['format_level'] for each in cluster.members] == size * [NEWEST]
-    with Cluster(run) as cluster:
-        start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
-        change_binary(cluster, cluster.members[2], run.programs / 'gaveld')
-        await_that('the rise is recalled', lambda: cluster.members[0].alarm('upgrade-available'))
-        change_binary(cluster, cluster.members[0], gaveld_of(1))
-        expect_one_state(cluster)
 
 
-def test_a_new_cluster_with_a_member_of_the_latest_release_reaches_that_level(run: Run) -> None:
-    level = RELEASES[-1]
+def test_a_new_cluster_waits_until_no_initial_member_runs_the_previous_release(run: Run) -> None:
     for released in 0, 2:  # The first member decides the first revision.
         with Cluster(run) as cluster:
-            cluster.members[released].gaveld = gaveld_of(level)
-            cluster.start()
-            await_level(cluster, level)
-            change_binary(cluster, cluster.members[1], gaveld_of(level))
-            cluster.expect_healthy()
+            old, new = cluster.members[released], cluster.members[1]
+            old.gaveld = gaveld_of(PREVIOUS)
+            for member in cluster.members:
+                member.start()
+            await_that('it is refused', lambda: f'lacks format level {NEWEST}' in new.log())
+            assert not new.ask('GET', '/readyz').ok
+
+            change_binary(cluster, old, new.gaveld)
+
+            assert [each.status()['format_level'] for each in cluster.members] == 3 * [NEWEST]
 
 
 def test_only_a_member_that_supports_the_level_joins_by_log_or_by_snapshot(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
+        cluster.members[0].options.append('--first-revision=1')  # Otherwise a log has no first state.
         upgrade_binaries(cluster)
         gavel(cluster, 'upgrade')
         for fillers in 0, 40:
             for _ in range(fillers):
                 cluster.write('filler', 500_000)
             joiner = cluster.add()
-            joiner.gaveld = gaveld_of(1)
+            joiner.gaveld = gaveld_of(PREVIOUS)
             joiner.start()
             assert joiner.wait() == 1
             assert "does not support the cluster's format level" in joiner.log()
@@ -144,7 +117,7 @@ def test_only_a_member_that_supports_the_level_joins_by_log_or_by_snapshot(run: 
 
 def test_the_release_learns_that_it_was_removed_during_the_upgrade(run: Run) -> None:
     with Cluster(run) as cluster:
-        start(cluster, *3 * [gaveld_of(1)])
+        start_at_level(cluster, PREVIOUS)
         away = cluster.members.pop()
         cluster.write('known', through=away)
         away.stop()
@@ -157,33 +130,29 @@ def test_the_release_learns_that_it_was_removed_during_the_upgrade(run: Run) -> 
         assert away.wait() == 0 and 'was removed' in away.log()
 
 
-def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
+def test_a_recovered_cluster_has_the_newest_level_whatever_the_level_of_its_state(run: Run) -> None:
     with Cluster(run) as cluster:
         upgrade_binaries(cluster)
         first = cluster.members[0]
-        files = [cluster.folder / 'level-1', cluster.folder / 'newest']
+        files = [cluster.folder / 'previous', cluster.folder / 'newest']
         files[0].write_bytes(first.ask('GET', '/v1/backup').body)
         gavel(cluster, 'upgrade')
         cluster.write('after')
         files[1].write_bytes(first.ask('GET', '/v1/backup').body)
         cluster.stop()
-        for level, file in zip([1, NEWEST], files):
+        for level, file in zip([PREVIOUS, NEWEST], files):
             assert f'format_level={level}\n'.encode() in file.read_bytes()[:200]
             member = cluster.make_member()
             recover = [str(member.gaveld), 'recover', '-o', 'json', f'--backup={file}']
             name = json.loads(subprocess.check_output(recover))['backup']['cluster_id']
             subprocess.run([*recover, f'--make-cluster={member.directory}', f'--name={member.name}',
-                            f'--peer-address=127.0.0.1:{member.peer_port}', f'--accept-loss={name}'],
+                            f'--peer-address=127.0.0.1:{member.peer_port}', f'--accept-loss={name}',
+                            '--access=open'],
                            check=True, capture_output=True)
             member.start()
-            assert member.serves() and member.status()['format_level'] == level
+            assert member.serves() and member.status()['format_level'] == NEWEST
             member.stop()
-            if level == 1:
-                member.gaveld = gaveld_of(1)
-                member.start()
-                assert member.serves()
-            else:
-                expect_release_rejects(member)
+            expect_release_rejects(member)
         member = cluster.make_member()
         assert cluster.recover([first.directory], member)[0] == 0
         member.start()

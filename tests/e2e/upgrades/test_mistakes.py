@@ -3,10 +3,10 @@ import itertools
 import signal
 
 from e2e.upgrades.helpers import expect_release_rejects, move_apart, refusal_by, upgrade_binaries
-from e2e.upgrades.usage import await_level, call, change_binary, expect_one_state, gavel, make_leader, start
+from e2e.upgrades.usage import await_level, call, expect_one_state, gavel, make_leader, start_mixed
 from support.asking import await_that
 from support.cluster import Cluster
-from support.levels import NEWEST, gaveld_of
+from support.levels import NEWEST, PREVIOUS, gaveld_of
 from support.run import Run
 
 
@@ -16,7 +16,7 @@ def test_an_upgrade_resumes_after_all_members_die_during_it(run: Run) -> None:
         first = cluster.members[0]
         connection = first.connect()
         connection.request('POST', '/v1/upgrade')
-        while first.status()['marked_level'] == 1:
+        while first.status()['marked_level'] == PREVIOUS:
             assert first.runs()
         cluster.stop(signal.SIGKILL)
         connection.close()
@@ -29,9 +29,8 @@ def test_an_upgrade_resumes_after_all_members_die_during_it(run: Run) -> None:
 def test_after_a_crash_during_the_marking_the_release_serves_or_reports_the_level(run: Run) -> None:
     for calls in itertools.count(1):
         with Cluster(run, seam=True) as cluster:
-            start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
+            start_mixed(cluster, *3 * [run.programs / 'gaveld'])
             first, _, last = cluster.members
-            change_binary(cluster, last, first.gaveld)
             make_leader(first)
             last.seam.arm(calls, 'kill')
             connection = first.connect()
@@ -41,12 +40,12 @@ def test_after_a_crash_during_the_marking_the_release_serves_or_reports_the_leve
             last.seam.disarm()
             last.seam.lose_power(run.chance)
 
-            last.gaveld = gaveld_of(1)
+            last.gaveld = gaveld_of(PREVIOUS)
             last.start()
             if last.serves():
-                assert first.status()['format_level'] == 1
+                assert first.status()['format_level'] == PREVIOUS
             else:
-                assert refusal_by(1) in last.log() and 'damaged' not in last.log()
+                assert refusal_by(PREVIOUS) in last.log() and 'damaged' not in last.log()
             has_marked = first.status()['format_level'] == NEWEST
             last.stop()
             last.gaveld = first.gaveld
@@ -66,7 +65,7 @@ def test_an_upgrade_waits_for_disk_space_and_the_cluster_serves_meanwhile(run: R
         last.seam.set_full(True)
         first.ask('POST', '/v1/upgrade')
         cluster.write('k')
-        assert first.status()['format_level'] == 1
+        assert first.status()['format_level'] == PREVIOUS
         last.seam.set_full(False)
         await_that('the level rises', lambda: first.ask('POST', '/v1/upgrade').ok)
         await_level(cluster, NEWEST)
@@ -79,7 +78,7 @@ def test_an_upgrade_completes_although_the_leader_cannot_reach_one_member(run: R
         first, second, _ = cluster.members
         move_apart(cluster)
         make_leader(second)
-        assert call(first, 'POST', 'upgrade')['from_level'] == 1
+        assert call(first, 'POST', 'upgrade')['from_level'] == PREVIOUS
         assert second.status()['role'] == 'leader'
 
 

@@ -1,4 +1,4 @@
-"""Commands, peer messages and data directories are compatible with each release."""
+"""Commands, peer messages and data directories are compatible with the previous release."""
 import json
 import signal
 from collections.abc import Iterator
@@ -6,41 +6,37 @@ from itertools import permutations
 from pathlib import Path
 from typing import Any
 
-from e2e.upgrades.usage import (await_level, call, expect_one_state, gavel, let_sessions_expire, make_leader,
-                                start, start_at_level, use_everything)
+from e2e.upgrades.usage import (call, expect_one_state, gavel, let_sessions_expire, make_leader, start,
+                                start_at_level, start_mixed, use_everything)
 from support.asking import await_that
 from support.cluster import Cluster
-from support.levels import RELEASES, gaveld_of
+from support.levels import PREVIOUS, gaveld_of
 from support.member import Member
 from support.run import Run
 
 
-def both_ways(run: Run) -> Iterator[tuple[int, Path, Path]]:
-    """Yields the level of each release, with its binary and this build's in both orders."""
-    for level in RELEASES:
-        for one, other in permutations([gaveld_of(level), run.programs / 'gaveld']):
-            yield level, one, other
+def both_ways(run: Run) -> Iterator[tuple[Path, ...]]:
+    """Yields the binary of the previous release and this build's, in both orders."""
+    return permutations([gaveld_of(PREVIOUS), run.programs / 'gaveld'])
 
 
-def test_members_go_from_a_release_to_this_build_and_back(run: Run) -> None:
-    for level in RELEASES:
-        with Cluster(run) as cluster:
-            start_at_level(cluster, level)
-            for program in run.programs / 'gaveld', gaveld_of(level):
-                for member, end in zip(cluster.members, [signal.SIGKILL, signal.SIGTERM, signal.SIGKILL]):
-                    for each in cluster.members:
-                        use_everything(cluster, each)
-                    member.stop(end)
-                    member.gaveld = program
-                    cluster.start()
-                    expect_one_state(cluster)
+def test_members_go_from_the_release_to_this_build_and_back(run: Run) -> None:
+    with Cluster(run) as cluster:
+        start_at_level(cluster, PREVIOUS)
+        for program in run.programs / 'gaveld', gaveld_of(PREVIOUS):
+            for member, end in zip(cluster.members, [signal.SIGKILL, signal.SIGTERM, signal.SIGKILL]):
+                for each in cluster.members:
+                    use_everything(cluster, each)
+                member.stop(end)
+                member.gaveld = program
+                cluster.start()
+                expect_one_state(cluster)
 
 
 def test_either_binary_can_lead_and_execute_every_kind_of_command(run: Run) -> None:
-    for level, leading, following in both_ways(run):
+    for leading, following in both_ways(run):
         with Cluster(run) as cluster:
-            start(cluster, leading, leading, following)
-            await_level(cluster, level)
+            start_mixed(cluster, leading, leading, following)
             make_leader(cluster.members[0])
             for member in cluster.members:
                 use_everything(cluster, member)
@@ -49,11 +45,9 @@ def test_either_binary_can_lead_and_execute_every_kind_of_command(run: Run) -> N
 
 
 def test_a_member_joins_and_leaves_a_cluster_of_the_other_binary(run: Run) -> None:
-    for level, founding, joining in both_ways(run):
+    for founding, joining in both_ways(run):
         with Cluster(run) as cluster:
-            start_at_level(cluster, level)  # Otherwise the cluster would start at the newest level.
-            cluster.stop()
-            start(cluster, *3 * [founding])
+            start_mixed(cluster, *3 * [founding])
             first, _, leaving = cluster.members
             use_everything(cluster, first)
             joiner = cluster.add()
@@ -70,10 +64,9 @@ def test_a_member_joins_and_leaves_a_cluster_of_the_other_binary(run: Run) -> No
 
 
 def test_a_member_installs_a_snapshot_from_the_other_binary_and_then_switches_to_it(run: Run) -> None:
-    for level, giver, taker in both_ways(run):
+    for giver, taker in both_ways(run):
         with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
-            start(cluster, giver, giver, taker)
-            await_level(cluster, level)
+            start_mixed(cluster, giver, giver, taker)
             first, _, late = cluster.members
             late.stop()
             cluster.write('after', through=first)
@@ -96,12 +89,10 @@ def alarm_findings(report: Any) -> list[tuple[str, str | None, str]]:
             for each in report['findings'] if each['code'] == 'alarm']
 
 
-def test_each_binary_reports_the_alarms_of_the_other_in_its_own_form(run: Run) -> None:
+def test_each_binary_reports_the_alarms_of_the_other(run: Run) -> None:
     """Every member raises the alarm of a quota, so each finding must name all three."""
-    level = RELEASES[-1]
     with Cluster(run) as cluster:
-        start(cluster, run.programs / 'gaveld', gaveld_of(level), gaveld_of(level))
-        await_level(cluster, level)
+        start_mixed(cluster, run.programs / 'gaveld', gaveld_of(PREVIOUS), gaveld_of(PREVIOUS))
         new, old, _ = cluster.members
         call(new, 'PUT', 'quotas/app/', {'keys': 10})
         for number in range(10):
@@ -111,22 +102,17 @@ def test_each_binary_reports_the_alarms_of_the_other_in_its_own_form(run: Run) -
             return alarm_findings(call(member, 'GET', 'health'))
 
         coded = [('n1, n2, n3', 'quota-usage', "prefix 'app/' uses 10 of its quota of 10 keys")]
-        released = "the quota of 'app/' in keys is nearly used up: 10 of 10"
-        await_that('the new member has the code for all', lambda: alarms_at(new) == coded)
-        await_that('the old member has the released wording for all',
-                   lambda: alarms_at(old) == [('n1, n2, n3', None, released)])
-        assert alarm_findings(json.loads(gavel(cluster, 'doctor', '-o', 'json', code=1))) == coded
-        assert new.alarm('quota-usage')['severity'] == 'critical' and new.has_alarm(released)
+        await_that('both binaries report all', lambda: alarms_at(new) == alarms_at(old) == coded)
+        assert alarm_findings(json.loads(gavel(cluster, 'doctor', '-o', 'json'))) == coded
+        assert new.alarm('quota-usage')['severity'] == 'critical'
 
 
 def test_an_upgrade_through_a_member_of_the_previous_release_is_blocked(run: Run) -> None:
-    level = RELEASES[-1]
     with Cluster(run) as cluster:
-        start(cluster, gaveld_of(level), run.programs / 'gaveld', gaveld_of(level))
-        await_level(cluster, level)
+        start_mixed(cluster, gaveld_of(PREVIOUS), run.programs / 'gaveld', gaveld_of(PREVIOUS))
         old = cluster.members[0]
         await_that('the old member knows the new one', lambda: any(
-            each.get('newest_level', 0) > level for each in call(old, 'GET', 'members')['members']))
+            each.get('newest_level', 0) > PREVIOUS for each in call(old, 'GET', 'members')['members']))
 
         refusal = gavel(cluster, 'upgrade', '--dry-run', code=125)
 

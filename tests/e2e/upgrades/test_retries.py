@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from itertools import permutations
 
 from e2e.upgrades.state import history_of
-from e2e.upgrades.usage import (JSON, await_level, call, change_binary, expect_one_state, finalise_upgrade,
-                                start, start_at_level)
+from e2e.upgrades.usage import (JSON, call, change_binary, expect_one_state, finalise_upgrade, start_at_level,
+                                start_mixed)
 from support.asking import Answer
 from support.cluster import Cluster
-from support.levels import RELEASES, gaveld_of
+from support.levels import PREVIOUS, gaveld_of
 from support.member import Member
 from support.run import Run
 
@@ -67,43 +67,40 @@ def write_every_kind(member: Member, key_of: Callable[[str], str]) -> list[Write
             for number, (method, target, body, headers) in enumerate(requests)]
 
 
-def upgrade(cluster: Cluster, level: int) -> None:
+def upgrade(cluster: Cluster) -> None:
     program = cluster.run.programs / 'gaveld'
     for member in cluster.members:
         if member.gaveld != program:
             change_binary(cluster, member, program)
-    finalise_upgrade(cluster, level)
+    finalise_upgrade(cluster, PREVIOUS)
 
 
 def test_a_retry_is_not_executed_by_the_other_binary_or_after_the_upgrade(run: Run) -> None:
-    for level in RELEASES:
-        with Cluster(run) as cluster:
-            start(cluster, gaveld_of(level), run.programs / 'gaveld', gaveld_of(level))
-            await_level(cluster, level)
-            writes: list[Write] = []
-            for first, second in permutations(cluster.members[:2]):
-                for key_of in KEY_KINDS:
-                    for each in write_every_kind(first, key_of):
-                        each.expect_same_response_from(second)
-                        writes.append(each)
-            expect_one_state(cluster)
+    with Cluster(run) as cluster:
+        start_mixed(cluster, gaveld_of(PREVIOUS), run.programs / 'gaveld', gaveld_of(PREVIOUS))
+        writes: list[Write] = []
+        for first, second in permutations(cluster.members[:2]):
+            for key_of in KEY_KINDS:
+                for each in write_every_kind(first, key_of):
+                    each.expect_same_response_from(second)
+                    writes.append(each)
+        expect_one_state(cluster)
 
-            upgrade(cluster, level)
+        upgrade(cluster)
 
+        for each in writes:
+            each.expect_same_response_from(cluster.members[2])
+        for end in signal.SIGKILL, signal.SIGTERM:
+            cluster.stop(end)
+            cluster.start()
             for each in writes:
-                each.expect_same_response_from(cluster.members[2])
-            for end in signal.SIGKILL, signal.SIGTERM:
-                cluster.stop(end)
-                cluster.start()
-                for each in writes:
-                    each.expect_same_response_from(cluster.members[0])
-            expect_one_state(cluster)
+                each.expect_same_response_from(cluster.members[0])
+        expect_one_state(cluster)
 
 
 def test_a_client_continues_its_sequence_across_the_upgrade(run: Run) -> None:
-    level = RELEASES[-1]
     with Cluster(run) as cluster:
-        start_at_level(cluster, level)
+        start_at_level(cluster, PREVIOUS)
         member = cluster.members[0]
 
         def put(sequence: int) -> Write:
@@ -111,7 +108,7 @@ def test_a_client_continues_its_sequence_across_the_upgrade(run: Run) -> None:
             return write(member, 'PUT', 'config/k', sequence, {'Idempotency-Key': key})
 
         writes = [put(1), put(2)]
-        upgrade(cluster, level)
+        upgrade(cluster)
         writes += [put(3), put(4)]
 
         writes[-1].expect_same_response_from(member)

@@ -14,7 +14,7 @@ from e2e.upgrades.usage import change_binary, expect_one_state, finalise_upgrade
 from support.asking import Answer, ask, await_that
 from support.cluster import Cluster
 from support.history import Operation, find_violation, operations_of
-from support.levels import LEVELS, RELEASES, USUALLY_BUILT, gaveld_of
+from support.levels import PREVIOUS, gaveld_of
 from support.run import Run
 
 CLIENTS = 3
@@ -52,7 +52,7 @@ class Load:
             if self.over.is_set():
                 return
             name, key = f'{client}.{number}', chance.randrange(KEYS)
-            # Every other write has a sequenced key, which is a plain key below level 8.
+            # Every other write has a sequenced key.
             once = f'gavel-seq.{client:016}.{number}.0' if number % 2 else f'made-{name}'
             # A write that was executed twice would find its own key.
             insist('PUT', f'made/{name}', b'v', {'If-None-Match': '*', 'Idempotency-Key': once})
@@ -66,10 +66,10 @@ class Load:
                 connections.append(connections.pop(0))
 
 
-def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
+def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
     """Returns the longest wait of each round. In `order`, 0 is the member that leads at first."""
     with Cluster(run) as cluster, ThreadPoolExecutor(CLIENTS) as pool:
-        start_at_level(cluster, level)
+        start_at_level(cluster, PREVIOUS)
         leader = cluster.leader()
         places = sorted(cluster.members, key=lambda each: each is not leader)
         load = Load(cluster)
@@ -90,9 +90,9 @@ def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
         try:
             let_all_be_served()
             new = run.programs / 'gaveld'
-            waits = [change_all_to(program) for program in (new, gaveld_of(level), new)]
+            waits = [change_all_to(program) for program in (new, gaveld_of(PREVIOUS), new)]
             before = len(load.waits)
-            finalise_upgrade(cluster, level)
+            finalise_upgrade(cluster, PREVIOUS)
             let_all_be_served()
             waits.append(max(load.waits[before:], default=0))
         finally:
@@ -105,7 +105,7 @@ def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
         for history in load.histories:
             assert not find_violation(history), find_violation(history)
         expect_one_state(cluster)
-        print(f'  level {level}, order {order}: {len(load.waits):,} requests;',
+        print(f'  order {order}: {len(load.waits):,} requests;',
               'the longest forth, back, forth and rise:',
               ', '.join(f'{each * 1000:.0f}' for each in waits), 'ms', flush=True)
         return waits
@@ -113,16 +113,6 @@ def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
 
 @pytest.mark.timed_campaign
 def test_no_write_is_lost_or_executed_twice_in_any_order(run: Run) -> None:
-    orders = list(itertools.permutations(range(3)))
-    waits = [each for level in (RELEASES if run.long else RELEASES[:1])
-             for order in orders for each in upgrade(run, order, level)]
+    waits = [each for order in itertools.permutations(range(3)) for each in upgrade(run, order)]
     # Other tests that run meanwhile can cause a pause, so only a run by itself is held to the limit.
     assert not run.long or max(waits) <= LONGEST_PAUSE_S, f'a request took {max(waits):.2f} s'
-
-
-@pytest.mark.campaign
-@pytest.mark.parametrize('level', [
-    pytest.param(level, marks=[] if level in USUALLY_BUILT else pytest.mark.long) for level in LEVELS[1:-1]])
-def test_no_write_is_lost_or_executed_twice_from_an_intermediate_level(run: Run, level: int) -> None:
-    for order in (0, 1, 2), (2, 1, 0):
-        upgrade(run, order, level)

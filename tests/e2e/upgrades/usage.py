@@ -6,7 +6,7 @@ from typing import Any
 
 from support.asking import await_that
 from support.cluster import Cluster
-from support.levels import NEWEST, gaveld_of
+from support.levels import NEWEST, PREVIOUS, gaveld_of
 from support.member import Member
 
 JSON = {'Content-Type': 'application/json'}
@@ -57,6 +57,13 @@ def start_at_level(cluster: Cluster, level: int) -> None:
     await_level(cluster, level)
 
 
+def start_mixed(cluster: Cluster, *programs: Path) -> None:
+    """Bootstraps with the previous release, because this build bootstraps only at the newest level."""
+    start_at_level(cluster, PREVIOUS)
+    cluster.stop()
+    start(cluster, *programs)
+
+
 def finalise_upgrade(cluster: Cluster, level: int) -> None:
     assert f'upgraded the cluster from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
     await_level(cluster, NEWEST)
@@ -85,7 +92,11 @@ def use_locks(member: Member, name: str) -> None:
     call(member, 'DELETE', f'sessions/{one}')
     call(member, 'POST', 'locks', {'session': third, 'locks': [{'name': f'{name}/{at}'} for at in 'abc']})
     call(member, 'DELETE', f'locks/{name}/a?session={third}')
-    call(member, 'DELETE', f'locks/{name}/b?force=true&reason=stuck')
+    # Older binaries break a lock at once by default, and those below level 5 reject the parameter.
+    at_once = '&ask_first=false' if member.status().get('newest_level', 1) >= 5 else ''
+    call(member, 'DELETE', f'locks/{name}/b?force=true&reason=stuck{at_once}', status=200)
+    if member.status().get('format_level', 1) >= 5:
+        call(member, 'DELETE', f'locks/{name}/c?force=true&reason=slow&author=ann&ask_first=true', status=202)
 
 
 def use_everything(cluster: Cluster, member: Member) -> None:

@@ -19,10 +19,11 @@ pytestmark = pytest.mark.namespace(LOOPBACK)
 DENIED = 117  # This is an exit code of gavel.
 
 
-def follow_manual(cluster: AccessCluster, heading: str) -> None:
+def follow_manual(cluster: AccessCluster, server: ApiServer, heading: str) -> None:
     """Types the administrator's commands from the first example of this section."""
     section = (ROOT / 'docs/sign-in.md').read_text().split(f'\n## {heading}\n')[1]
     example = section.split('```')[1].replace('\\\n', '')
+    example = re.sub(r'--keys-url https://[^/]+', f'--keys-url https://127.0.0.1:{server.port}', example)
     environment = {**cluster.environment(), 'GAVEL_ENDPOINTS': f'unix:{socket_of(cluster.members[0])}'}
     for command in re.findall(r'^\$ (gavel (?!--jwt-file).*)', example, re.M):
         output_of(['sh', '-c', command], cwd=cluster.folder, env=environment)
@@ -32,8 +33,12 @@ def follow_manual(cluster: AccessCluster, heading: str) -> None:
 def trusting_kubernetes(run: Run) -> Iterator[tuple[AccessCluster, ApiServer]]:
     with AccessCluster(run) as cluster, (server := ApiServer(cluster.folder)).running():
         cluster.deny_by_default()
-        (cluster.folder / 'jwks.json').write_bytes(server.ask('GET', '/openid/v1/jwks').body)
-        follow_manual(cluster, 'Kubernetes service accounts')
+        (cluster.folder / 'ca.crt').write_bytes(server.authority.file.read_bytes())
+        server.call('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
+            'metadata': {'name': 'gavel-keys'},
+            'roleRef': {'kind': 'ClusterRole', 'name': 'system:service-account-issuer-discovery'},
+            'subjects': [{'kind': 'Group', 'name': 'system:unauthenticated'}]})
+        follow_manual(cluster, server, 'Kubernetes service accounts')
         yield cluster, server
 
 
@@ -67,7 +72,7 @@ def test_a_service_account_signs_in_only_from_its_namespace_and_for_this_audienc
 
 def test_one_rule_maps_each_namespace_to_its_own_identity(run: Run) -> None:
     with trusting_kubernetes(run) as (cluster, server):
-        follow_manual(cluster, 'Map claims to identities')
+        follow_manual(cluster, server, 'Map claims to identities')
         server.create_namespace('search', 'app', 'debugger')
         server.create_namespace('unknown', 'app')
         jwt_file = server.token_file('search', 'app')

@@ -113,7 +113,7 @@ def restore(cluster: ConsulCluster, backup: Path) -> None:
     recover = [str(cluster.gaveld), 'recover', f'--backup={backup}']
     old_cluster, = re.findall(r'^ +cluster +([0-9a-f]{32})', output_of(recover), re.M)
     output_of([*recover, f'--make-cluster={first.directory}', f'--name={first.name}',
-               f'--peer-address={first.peer_address}', f'--accept-loss={old_cluster}'])
+               f'--peer-address={first.peer_address}', f'--accept-loss={old_cluster}', '--access=open'])
     cluster.start()
     cluster.gavel('wait cluster --voters 3')
 
@@ -193,7 +193,7 @@ def test_vault_moves_from_consul_with_gavel_import(run: Run) -> None:
                 process.terminate()
                 process.wait(60)
             export = old.ask('GET', 'kv/?recurse').body.decode()
-        cluster.gavel(f'import consul - --consul-endpoint 127.0.0.1:{port}', typed=export)
+            cluster.gavel(f'import consul http://127.0.0.1:{old.port} --consul-endpoint 127.0.0.1:{port}')
         assert cluster.agent().call('GET', 'kv/?keys') == [each['Key'] for each in json.loads(export)]
         with vault.running(port):
             vault.unseal(credentials)

@@ -22,8 +22,12 @@ ScriptedCluster::ScriptedCluster(const Options& options) {
     for (const Id id : options.learners) add(id, statemachine::Role::learner);
     std::ranges::sort(members, {}, &statemachine::Member::id);
     for (const auto& member : members) {
-        const core::Core::Config config{
-            .self = {member.id}, .boot = 1, .seed = member.id, .elections = options.elections};
+        // The scripts count on slots and ballots that an upgrade of the level would change.
+        const core::Core::Config config{.self = {member.id},
+                                        .boot = 1,
+                                        .seed = member.id,
+                                        .elections = options.elections,
+                                        .newest_level = statemachine::first_level};
         members_[member.id].core = std::make_unique<core::Core>(
             config, statemachine::Machine(options.limits, options.alpha, members), paxos::Durable{},
             now_, wall_);

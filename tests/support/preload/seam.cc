@@ -6,7 +6,6 @@
 //   PATH.synced  holds the bytes that a sync has made durable.
 //   PATH.dirty   lists the offset and length of each write since then.
 //   PATH.named   exists once a sync of the directory has made the name durable.
-//   PATH.was     exists if the file was a merge's part. It reverts unless its rename is durable.
 //
 // It reads these files in the same directory:
 //   fault      holds "N HOW TEXT". The Nth call with TEXT in "call:PATH" fails, and `fired` is
@@ -16,7 +15,7 @@
 //   cached     makes writes that bypass the page cache fail.
 //   slow       holds the milliseconds that are added to each sync and each synchronous write.
 //
-// A removal or a punched hole counts as durable at once, and a truncation at the file's next sync.
+// A removal counts as durable at once, and a truncation at the file's next sync.
 
 #include <fcntl.h>
 #include <sys/syscall.h>
@@ -72,7 +71,7 @@ std::string fault_for(const std::string& call) {
     std::string how;
     std::string text;
     std::ifstream(control_path("fault")) >> left >> how >> text;
-    if (left == 0 || call.find(text) == std::string::npos) return "";
+    if (left == 0 || !call.contains(text)) return "";
     std::ofstream(control_path("fault.next")) << left - 1 << ' ' << how << ' ' << text;
     fs::rename(control_path("fault.next"), control_path("fault"));
     if (left > 1) return "";
@@ -119,8 +118,7 @@ ssize_t write_parts(int file, const iovec* parts, int count, off_t at) {
         return -1;
     }
     if (!is_synchronous && fs::exists(control_path("full"))) return failure("enospc");
-    if (name.find(".rows") != std::string::npos && fs::exists(control_path("rows-full")))
-        return failure("enospc");
+    if (name.contains(".rows") && fs::exists(control_path("rows-full"))) return failure("enospc");
     const std::string how = fault_for("write:" + name);
     // A disk writes a sector whole or not at all.
     const iovec half{parts->iov_base, parts->iov_len / 1'024 * 512};
@@ -198,28 +196,17 @@ int renameat(int from_folder, const char* from, int to_folder, const char* to) n
         const std::string how = fault_for("rename:" + old_name);
         if (!how.empty()) return failure(how);
         const std::string new_name = name_of(to_folder, to);
-        // A part's durable copy also stays under its old name, because the process may be killed
-        // before the rename.
-        if (old_name.ends_with(".part")) {
-            ::unlink(control_path(new_name + ".synced").c_str());
-            if (::link(control_path(old_name + ".synced").c_str(),
-                       control_path(new_name + ".synced").c_str()) != 0)
-                std::abort();
-            const std::ofstream mark(control_path(new_name + ".was"));
-        } else {
-            ::unlink(control_path(new_name + ".was").c_str());
-            const auto carry = [&](const char* suffix) {
-                ::renameat2(AT_FDCWD, control_path(old_name + suffix).c_str(), AT_FDCWD,
-                            control_path(new_name + suffix).c_str(), 0);
-            };
-            // If the process is killed between these steps, a power failure must not mix pages of
-            // the two files.
-            ::unlink(control_path(new_name + ".dirty").c_str());
-            carry(".synced");
-            if (::renameat2(from_folder, from, to_folder, to, 0) != 0) return -1;
-            carry(".dirty");
-            return 0;
-        }
+        const auto carry = [&](const char* suffix) {
+            ::renameat2(AT_FDCWD, control_path(old_name + suffix).c_str(), AT_FDCWD,
+                        control_path(new_name + suffix).c_str(), 0);
+        };
+        // If the process is killed between these steps, a power failure must not mix pages of
+        // the two files.
+        ::unlink(control_path(new_name + ".dirty").c_str());
+        carry(".synced");
+        if (::renameat2(from_folder, from, to_folder, to, 0) != 0) return -1;
+        carry(".dirty");
+        return 0;
     }
     return ::renameat2(from_folder, from, to_folder, to, 0);
 }
@@ -227,7 +214,7 @@ int renameat(int from_folder, const char* from, int to_folder, const char* to) n
 // A later file with the same name must start empty.
 int unlinkat(int folder, const char* path, int flags) noexcept {
     const std::string name = name_of(folder, path);
-    for (const char* suffix : {".named", ".synced", ".dirty", ".was"}) {
+    for (const char* suffix : {".named", ".synced", ".dirty"}) {
         if (!name.empty()) ::unlink(control_path(name + suffix).c_str());
     }
     return static_cast<int>(::syscall(SYS_unlinkat, folder, path, flags));
@@ -242,13 +229,7 @@ int ftruncate(int file, off_t bytes) noexcept {
     return fails("truncate:", file) ? -1 : static_cast<int>(::syscall(SYS_ftruncate, file, bytes));
 }
 int fallocate(int file, int mode, off_t at, off_t bytes) {
-    const bool is_hole = (mode & FALLOC_FL_PUNCH_HOLE) != 0;
-    if (fails(is_hole ? "hole:" : "reserve:", file)) return -1;
-    if (const std::string name = name_of(file); is_hole && !name.empty()) {
-        const int synced = ::open(control_path(name + ".synced").c_str(), O_WRONLY);
-        ::syscall(SYS_fallocate, synced, mode, at, bytes);
-        ::close(synced);
-    }
+    if (fails("reserve:", file)) return -1;
     return static_cast<int>(::syscall(SYS_fallocate, file, mode, at, bytes));
 }
 

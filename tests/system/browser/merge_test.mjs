@@ -30,8 +30,34 @@ test('every combination of added, changed and removed fields merges by field', (
     }
 });
 
-test('arrays, objects with duplicate names and removed objects conflict as a whole', () => {
-    assert.deepEqual(summary(merge('{"a":[1,2]}', '{"a":[0,2]}', '{"a":[1,3]}')), ['/a: conflict']);
+test('a choice for one entry of an array keeps the changes to the others', () => {
+    const result = merge('{"a": [1, 2, 3]}', '{"a": [0, 5, 3, 4]}', '{"a": [1, 6, 3, 7]}');
+    assert.equal(result.text, '{"a": [0, 6, 3, 7, 4]}');
+    assert.deepEqual(summary(result), ['/a/0: you', '/a/1: conflict', '/a/3 (new): them', '/a/3 (new): you']);
+    assert.equal(merge('["a:1"]', '["new","a:2"]', '["a:3"]').text, '["new","a:3"]');
+    assert.equal(merge('[{"a":1,"b":1}]', '[{"a":2,"b":2}]', '[{"a":1,"b":3}]').text, '[{"a":2,"b":3}]');
+});
+
+test('a change is not merged into an entry that may be another one', () => {
+    const result = merge('[{"n":"a","v":1},{"n":"b","v":1}]', '[{"n":"c","v":1}]', '[{"n":"a","v":2},{"n":"b","v":1}]');
+    assert.deepEqual(summary(result), ['/0: conflict', '/1: you']);
+});
+
+test('a merge of arrays loses no new entry outside a conflict, and restores none that both removed', () => {
+    /** @param {number[]} from @returns {number[][]} */
+    const subsets = (from) => from.reduce((all, each) => all.flatMap((one) => [one, [...one, each]]), /** @type {number[][]} */ ([[]]));
+    for (const base of subsets([1, 2, 3])) {
+        for (const [yours, theirs] of subsets([4, 1, 5, 2, 3]).flatMap((x) => subsets([1, 6, 2, 3]).map((y) => [x, y]))) {
+            const [x, y, z] = [base, yours, theirs].map((each) => JSON.stringify(each));
+            const {text, fields} = merge(x, y, z), merged = JSON.parse(text);
+            const declined = fields.filter((each) => each.changedBy === 'conflict').map((each) => Number(each.yours));
+            for (const each of [...yours, ...theirs]) assert.ok(each <= 3 || merged.includes(each) || declined.includes(each), x + y + z);
+            for (const each of merged) assert.ok(yours.includes(each) || theirs.includes(each), x + y + z);
+        }
+    }
+});
+
+test('objects with duplicate names and removed objects conflict as a whole', () => {
     assert.deepEqual(summary(merge('{"a":{"b":1}}', '{"a":{"b":2}}', '{}')), ['/a: conflict']);
     assert.deepEqual(summary(merge('{"a":1,"b":1}', '{"a":1,"a":2,"b":1}', '{"a":1,"b":2}')), ['The whole value: conflict']);
 });

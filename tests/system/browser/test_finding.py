@@ -159,3 +159,17 @@ def test_a_session_without_a_ttl_is_not_shown_as_expiring(run: Run) -> None:
         tab.sees('Ephemeral keys')
         tab.misses('Checking with the leader')
         assert 'has no TTL' in tab.text('main') and '0 s' not in tab.text('main')
+
+
+def test_a_refused_prefix_is_explained_and_can_be_corrected(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        for place in ('config', 'locks'):
+            name = f'app-{place}'  # The previous view stays visible until the next one has loaded.
+            call(cluster.members[0], 'PUT', f'{place}/{name}' + ('?ttl=10m' if place == 'locks' else ''))
+            tab.go(place, name)
+            tab.enter('#prefix')
+            tab.type('/')
+            await_that('the refusal is shown', lambda: tab.text('main .lead'))
+            tab.type(Keys.BACKSPACE, 'a')
+            tab.sees(name, within='main table')

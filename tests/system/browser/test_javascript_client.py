@@ -37,7 +37,7 @@ def test_a_page_keeps_its_lock_while_its_thread_is_blocked(run: Run) -> None:
     for fields, asking in ((PLAIN, 'await lock.confirm()'), (ISOLATED, 'lock.check()')):
         with page_for(run, fields) as (page, setup):
             token, stored = page.run(f'''
-                return gavel.lock('deploy', {{ttl: 3000}}, async (lock) => {{
+                return gavel.lock('deploy', {{ttl: 3000, onLost: 'continue'}}, async (lock) => {{
                     block(4000);
                     {asking};
                     await gavel.put('ü ?#%', new Uint8Array([0, 255]), {{guard: lock}});
@@ -66,13 +66,37 @@ def test_a_page_with_ten_waiters_starves_neither_them_nor_its_keep_alives(run: R
                 for await (const step of gavel.watch(prefix)) if (step.changes?.length) seen.add(prefix);
             })();
             window.waiters = Array.from({length: 8}, () =>
-                gavel.lock('deploy', {ttl: 6000}, (lock) => served.push(lock.session.id)));''')
+                gavel.lock('deploy', {ttl: 6000, onLost() {}}, (lock) => served.push(lock.session.id)));''')
         order = setup.await_queue(8)
         page.run('await gavel.put("abc", "")')
         await_that('both watches have seen it', lambda: page.run('return seen.size') == 2, 15)
         assert setup.await_queue(8) == order
         assert page.run('return first.release()')
         assert page.run('await Promise.all(waiters); return [served, most]') == [order, 3]
+
+
+def test_a_block_of_a_page_must_handle_its_loss_and_learns_who_ended_it(run: Run) -> None:
+    for fields in (PLAIN, ISOLATED):
+        with page_for(run, fields) as (page, setup):
+            assert page.run('return gavel.lock("a", () => {}).catch((error) => error.name)') == 'TypeError'
+            assert page.run('''
+                const options = {onLost: 'continue'};
+                return gavel.lock('a', options, () => gavel.lock('a', options, () => {}))
+                    .catch((error) => error.code);''') == 'deadlock'
+            page.run('''
+                window.ended = gavel.lock('deploy', {ttl: 6000, onLost: 'continue'}, ({signal}) =>
+                    new Promise((resolve) => signal.onabort = resolve)).catch((error) => error.message);''')
+            await_that('it holds the lock', lambda: setup.lock()['held'], 10)
+            setup.ask('DELETE', '/v1/locks/deploy?force=true&author=ada&reason=stuck')
+            message = page.run('return ended')
+            assert 'ada' in message and 'stuck' in message and not setup.lock()['held'], message
+
+
+def test_a_page_restores_its_registration(run: Run) -> None:
+    with page_for(run, PLAIN) as (page, setup):
+        page.run('await gavel.register("nodes/a", "page")')
+        setup.ask('DELETE', '/v1/config/nodes/a')
+        await_that('the key is back', lambda: setup.metadata('nodes/a'), 10)
 
 
 def test_a_waiting_page_does_not_set_leave_after(run: Run) -> None:

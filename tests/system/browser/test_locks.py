@@ -50,7 +50,8 @@ def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
         await_that('the focus returns', lambda: tab.focused() == 'BUTTON Force release…')
         tab.type(Keys.ENTER, "it's off + gone")
         tab.choose('Release immediately')
-        tab.sees(f"gavel locks break deploy/web --token {token} --session {holder} --reason 'it'\\''s off")
+        tab.sees(f"gavel locks break deploy/web --immediately --token {token} --session {holder}",
+                 "--reason 'it'\\''s off")
         tab.check_layout('release')
         assert not tab.writes()
         tab.press('Release now')
@@ -79,7 +80,7 @@ def test_a_forced_release_asks_the_holder_first_by_default(run: Run, width: int)
         tab.go(f'locks/{lock}', 'Held by worker-3:3410', '1 waiter')
         tab.press('Force release…')
         tab.type('it hangs', Keys.TAB, 'ada')
-        tab.sees(f'gavel locks break {lock} --ask-first --token', within='dialog')
+        tab.sees(f'gavel locks break {lock} --token', within='dialog')
         tab.check_layout('ask-first')
         tab.press('Ask to release')
         tab.sees('was asked to release', 'Asked to release its locks (ada: it hangs)', 'session expires in')
@@ -90,9 +91,77 @@ def test_a_forced_release_asks_the_holder_first_by_default(run: Run, width: int)
         tab.press('Force release…')
         tab.type('it does not react')
         tab.sees('has already been asked', within='dialog')
-        assert '--ask-first' not in tab.text('dialog')
+        assert '--immediately' in tab.text('dialog')
         tab.press('Release now')
         tab.sees('Held by worker-4:4410')
+
+
+def test_the_page_says_who_stopped_a_job_and_why(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        holder, waiter = open_session(member, 'job'), open_session(member, 'next')
+        hold(member, 'deploy', holder)
+        wait_for(member, 'deploy', waiter)
+        tab.go('locks/deploy', 'Held by job', '1 waiter')
+        tab.press('Force release…')
+        tab.type('it hangs', Keys.TAB, 'ada')
+        tab.press('Ask to release')
+        tab.sees('was asked to release')
+        call(member, 'DELETE', f'sessions/{holder}')
+        tab.sees('Held by next', 'released by force', 'ada: it hangs', 'Was held by job')
+        assert 'was asked to release' not in tab.text('#band')
+        tab.go('', 'deploy was released by force ada: it hangs')
+
+
+def test_a_reason_cannot_be_blank_and_survives_an_outdated_dialog(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        hold(member, 'deploy', open_session(member, 'job'))
+        tab.go('locks/deploy', 'Held by job')
+        tab.press('Force release…')
+        tab.type(' ')
+        tab.press('Ask to release')
+        assert tab.focused().startswith('INPUT') and not tab.writes()
+        tab.type(Keys.BACKSPACE, 'it hangs')
+        wait_for(member, 'deploy', open_session(member, 'next'))
+        tab.sees('The holders or the queue have changed', within='dialog')
+        tab.press('Cancel')
+        tab.press('Force release…')
+        tab.press('Ask to release')
+        tab.sees('Asked to release its locks (it hangs)')
+
+
+def test_every_holder_of_a_semaphore_can_be_asked_to_release(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        for n in range(17):
+            call(member, 'PUT', 'locks/pool', {'session': open_session(member, f'w{n}'), 'limit': 20})
+        last = call(member, 'GET', 'locks/pool')['holders'][-1]['session_name']
+        tab.go('locks/pool', 'More holders')
+        tab.check_layout('many-holders')
+        tab.enter('td button')
+        tab.type(Keys.ENTER, 'it hangs')
+        tab.press('Ask to release')
+        tab.sees(f'{last} was asked to release the lock (it hangs)')
+
+
+def test_a_lock_delay_can_be_ended_and_an_unknown_name_is_not_called_free(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        hold(member, 'delayed', call(member, 'POST', 'sessions', {'ttl': '2s', 'lock_delay': '60s'})['id'])
+        tab.go('locks/dealyed', 'No lock with this name')
+        tab.go('locks/delayed', 'Lock delay until', 'No client can acquire the lock')
+        tab.press('End the delay…')
+        tab.type('the host is off')
+        tab.sees('gavel locks break delayed --immediately', within='dialog')
+        tab.check_layout('end-delay')
+        tab.press('End the delay')
+        tab.sees('The lock delay was ended.', 'The lock is free.')
+        assert 'delay' not in call(member, 'GET', 'locks/delayed')
 
 
 def test_asking_first_warns_of_locks_that_the_session_acquired_later(run: Run) -> None:

@@ -50,6 +50,16 @@ def test_a_killed_member_is_replaced_step_by_step(run: Run) -> None:
         tab.check_layout('members')
 
 
+def test_a_dead_learner_does_not_block_the_steps_of_a_replacement(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        (learner := cluster.add('learner')).start()
+        tab.go('members/n1', 'n2 has caught up')
+        learner.kill()
+        cluster.members.remove(learner)
+        tab.sees('gavel member rm n2', '--join-as learner')
+
+
 def test_a_plan_that_counts_a_missing_member_cannot_be_carried_out(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
@@ -80,6 +90,7 @@ def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
         tab.check_layout('no-majority')
         tab.go('locks/l', 'Held by holder', 'cannot reach a leader')
         assert tab.is_disabled('Force release…')
+        tab.go('members/n2', 'only while the cluster has a leader')
         tab.go('sessions', 'holder', '1 session')
         tab.go('config/a', 'kept', 'No leader is reachable')
         assert tab.is_disabled('Edit…') and tab.is_disabled('Delete…')

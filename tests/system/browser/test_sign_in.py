@@ -38,7 +38,7 @@ def test_the_web_ui_shows_what_a_token_may_see_and_do(run: Run) -> None:
         tab.go('config/app/motd', 'hello', 'reader has no write permission on this key')
         assert 'Edit…' not in tab.text()
 
-        cluster.allow('reader', {'config': '', 'allow': ['read']})
+        cluster.allow('reader', {'config': '*', 'allow': ['read']})
         tab.go('config', 'secret/')
         cluster.allow('reader', {'config': 'app/', 'allow': ['read']})
         tab.misses('secret/')
@@ -62,6 +62,47 @@ def test_the_web_ui_shows_what_a_token_may_see_and_do(run: Run) -> None:
         tab.press('Sign out')
         tab.sees('Authentication required')
         assert 'bye' not in tab.text()
+
+
+def test_what_one_identity_has_typed_is_never_shown_to_the_next(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.deny_by_default()
+        ada, bob = (cluster.enrol(name, ALL_KEYS) for name in ('ada', 'bob'))
+        cluster.root.call('PUT', 'config/motd', 'hello')
+        cluster.allow('public', {'config': 'motd', 'allow': ['read']})
+        cluster.root.call('PUT', 'access/identities/anonymous', {'policies': ['public']})
+
+        def draft_as(token: str) -> None:
+            sign_in(tab, token)
+            tab.press('Edit…')
+            tab.type_over('"private"')
+            tab.press('Review changes')
+            tab.enter('[name=author]')
+            assert tab.script('return document.activeElement.value') == ''
+            tab.type('My Name')
+
+        tab.go('config/motd', 'hello')
+        tab.press('Sign in')
+        sign_in(tab, 'mistyped')
+        tab.sees('The access token is not valid')
+        tab.go('config', 'motd')
+        tab.go('config/motd', 'hello')
+        tab.press('Sign in')
+        draft_as(ada.token)
+        cluster.revoke(ada)
+        tab.sees('The access token is not valid')
+        draft_as(bob.token)
+
+        tab.press('Sign out')
+        tab.press('Cancel')
+        tab.sees('private', 'Identity: bob')
+        tab.press('Sign out')
+        tab.press('Discard and sign out')
+        tab.sees('Identity: anonymous')
+        assert tab.script('return sessionStorage.length + localStorage.length') == 0
+        tab.go('config/motd', 'hello')
+        tab.press('Sign in')
+        draft_as(bob.token)
 
 
 def test_a_view_says_when_rights_hide_a_part_of_it(run: Run) -> None:
@@ -92,7 +133,7 @@ def test_a_view_says_when_rights_hide_a_part_of_it(run: Run) -> None:
         tab.sees('deployer has no write permission on this key')
 
         tab.go('', 'Partial view')
-        cluster.allow('deployer', {'config': '', 'allow': ['read']}, {'locks': '', 'allow': ['read']},
+        cluster.allow('deployer', {'config': '*', 'allow': ['read']}, {'locks': '*', 'allow': ['read']},
                       {'members': 'read'})
         tab.sees('No locks have waiters.')
         tab.misses('Partial view')
@@ -107,7 +148,7 @@ def test_access_control_may_come_while_the_page_is_open(run: Run) -> None:
         tab.press('Sign in')
         sign_in(tab, 'wrong')
         tab.sees('The access token is not valid')
-        tab.press('Sign out')
+        tab.press('Cancel')
         tab.sees('All 3 members are healthy')
         cluster.restrict_anonymous()
         await_that('it asks', lambda: 'Authentication required' in tab.text())

@@ -12,7 +12,7 @@ from support.tls import TlsCluster
 
 pytestmark = pytest.mark.namespace(USERS)
 
-SERVICE, OTHER, NOBODY = 61_001, 61_002, 65_534
+SERVICE, OTHER, GROUP, NOBODY = 61_001, 61_002, 61_003, 65_534
 FOLDER = Path('/run/gavel')
 
 
@@ -53,6 +53,21 @@ def test_root_and_the_own_user_pass_where_certificates_are_needed(run: Run) -> N
             for user in 0, SERVICE, OTHER, NOBODY:
                 told = gavel(cluster, user, 'get a')
                 assert ('kept' if user in served else 'certificate-required') in told, (own, user, told)
+
+
+def test_require_access_admits_only_root_and_the_socket_group(run: Run) -> None:
+    with TlsCluster(run, 1, ['--require-access', f'--socket-group={GROUP}']) as cluster:
+        prepare(cluster, SERVICE)
+        cluster.members[0].start()
+        assert cluster.members[0].await_ok('/readyz')
+        gavel(cluster, 0, 'put a kept')
+
+        for groups in [f'--regid={GROUP}', '--clear-groups'], [f'--regid={OTHER}', f'--groups=7,{GROUP}']:
+            command = ['setpriv', f'--reuid={OTHER}', *groups, cluster.folder / 'gavel', 'get', 'a']
+            assert subprocess.check_output(command, env={'PATH': os.environ['PATH']}).strip() == b'kept'
+        for user in OTHER, NOBODY:
+            assert 'forbidden' in gavel(cluster, user, 'get a')
+        assert cluster.members[0].ask('GET', '/v1/config/a').status == 403
 
 
 def test_everybody_passes_where_the_port_serves_everybody(run: Run) -> None:

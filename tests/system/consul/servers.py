@@ -43,17 +43,17 @@ def is_listened_on(port: int) -> bool:
 
 
 @contextlib.contextmanager
-def consul(folder: Path) -> Iterator[Agent]:
+def consul(folder: Path, token: str = '', **settings: object) -> Iterator[Agent]:
     port, raft, gossip = free_ports(3)
     (folder / 'consul.json').write_text(json.dumps({
         'server': True, 'bootstrap': True, 'node_name': 'n1', 'data_dir': str(folder / 'consul'),
         'bind_addr': '127.0.0.1', 'client_addr': '127.0.0.1', 'disable_update_check': True,
         'ports': {'http': port, 'dns': -1, 'server': raft, 'serf_lan': gossip, 'serf_wan': -1},
-        'performance': {'raft_multiplier': 1}}))
+        'performance': {'raft_multiplier': 1}, **settings}))
     command: list[str | Path] = [unpacked('usr/bin/consul'), 'agent', '-config-file', folder / 'consul.json']
     with serving(command, folder / 'consul.log',
-                 lambda: b'passing' in Agent(port).ask('GET', 'health/node/n1').body):
-        yield Agent(port)
+                 lambda: b'passing' in Agent(port, token).ask('GET', 'health/node/n1').body):
+        yield Agent(port, token)
 
 
 @contextlib.contextmanager

@@ -36,10 +36,10 @@ def test_from_consul_everything_is_kept(run: Run) -> None:
         for key in 'large', 'flagged?flags=18446744073709551615':
             real.call('PUT', f'kv/{key}', os.urandom(512 << 10))
         export = output_of([unpacked('usr/bin/consul'), 'kv', 'export', f'-http-addr=127.0.0.1:{real.port}'])
-        (cluster.folder / 'keys.json').write_text(export.replace('\n', '\r\n'), encoding='utf-16')
+        (cluster.folder / 'keys.json').write_text(export.replace('\n', '\r\n'), encoding='utf-8-sig')
 
-        assert 'requires --consul-endpoint' in cluster.gavel('import consul keys.json', 115)
-        to = 'import consul keys.json --consul-endpoint 127.0.0.1:'
+        assert 'requires --consul-endpoint' in cluster.gavel('import consul keys.json --allow-partial', 115)
+        to = 'import consul keys.json --allow-partial --consul-endpoint 127.0.0.1:'
         assert 'not a Gavel server' in cluster.gavel(f'{to}{real.port}', 119)
         assert 'is not the --consul-listen' in cluster.gavel(f'{to}{cluster.members[0].port}', 125)
         command = f'{to}{cluster.agent().port}'
@@ -51,8 +51,24 @@ def test_from_consul_everything_is_kept(run: Run) -> None:
 
         cluster.gavel('put large changed')
         assert 'large: the existing key has a different value' in cluster.gavel(command, 120)
+        command = command.replace('keys.json --allow-partial', f'http://127.0.0.1:{real.port}')
         assert 'copied 1 key; unchanged: 3204' in cluster.gavel(f'{command} --overwrite')
         assert keys_of(cluster.agent()) == keys_of(real)
+
+
+def test_keys_that_consuls_acls_hide_are_not_omitted(run: Run) -> None:
+    acl = {'enabled': True, 'default_policy': 'deny', 'tokens': {'master': 'root', 'agent': 'root'}}
+    with ConsulCluster(run) as cluster, consul(cluster.folder, 'root', acl=acl) as real:
+        for key in 'open/a', 'closed/b', 'closed/c':
+            assert real.call('PUT', f'kv/{key}', b'x')
+        real.call('PUT', 'acl/policy', {'Name': 'open', 'Rules': 'key_prefix "open/" {policy = "read"}'})
+        policies = {'Policies': [{'Name': 'open'}]}
+        real.call('PUT', 'acl/token/00000000-0000-0000-0000-000000000002', policies)
+        command = f'import consul http://127.0.0.1:{real.port}'
+        for token in '', real.call('PUT', 'acl/token', policies)['SecretID']:
+            cluster.gavel(command, 115, CONSUL_HTTP_TOKEN=token)
+        assert cluster.agent().call('GET', 'kv/?keys') == []
+        assert cluster.gavel(f'{command} -o value', CONSUL_HTTP_TOKEN='root') == '3\n'
 
 
 def test_from_etcd_keys_with_leases_are_skipped(run: Run) -> None:
@@ -76,7 +92,7 @@ def test_from_etcd_keys_with_leases_are_skipped(run: Run) -> None:
         truncated = etcdctl('get', '--prefix', '', '-w', 'json', '--limit=1')
         assert 'truncated by --limit' in cluster.gavel('import etcd -', 125, truncated)
         names = etcdctl('get', '--prefix', 'app/', '-w', 'json', '--keys-only')
-        assert '--keys-only' in cluster.gavel('import etcd - --to names', typed=names)
+        assert '--keys-only' in cluster.gavel('import etcd - --to names', 115, names)
         only_empty_is_new = etcdctl('get', '--prefix', '/app/', '-w', 'json')
         cluster.gavel('rm app/empty')
         assert '--keys-only' not in cluster.gavel('import etcd -', typed=only_empty_is_new)
@@ -105,19 +121,19 @@ def export_of(**entries: tuple[str, int]) -> str:
 def test_names_flags_and_types_come_out_as_meant(run: Run) -> None:
     with ConsulCluster(run) as cluster:
         agent = cluster.agent()
-        command = f'import consul - --consul-endpoint 127.0.0.1:{agent.port}'
+        command = f'import consul - --allow-partial --consul-endpoint 127.0.0.1:{agent.port}'
         export = export_of(app=('1', 0), app_a=('2', 0), apple=('3', 0))
         cluster.anonymous.call('PUT', 'schemas/new/', {'type': 'integer'})
         assert agent.call('PUT', 'kv/new/a?flags=7', b'2')
         assert 'no key at or under ap' in cluster.gavel(f'{command} --from ap', 121, export)
         assert 'different flags' in cluster.gavel(f'{command} --from app --to new/', 120, export)
-        cluster.gavel('import consul - --from app --to new --overwrite', 115, export)
+        cluster.gavel('import consul - --allow-partial --from app --to new --overwrite', 115, export)
         cluster.gavel(f'{command} --from app --to new/ --overwrite', typed=export)
-        cluster.gavel('import consul - --from apple --to new/b', typed=export)
+        cluster.gavel('import consul - --allow-partial --from apple --to new/b', typed=export)
         assert keys_of(agent) == {'new': (b'1', 0), 'new/a': (b'2', 0), 'new/b': (b'3', 0)}
 
         held = json.dumps([{'Key': 'held', 'Value': 'eA==', 'Session': 'any'}])
-        assert 'held: belongs to a session' in cluster.gavel(command, typed=held)
+        assert 'held: belongs to a session' in cluster.gavel(command, 115, held)
         assert 'copied 1 key' in cluster.gavel(f'{command} --with-ephemeral', typed=held)
         assert agent.call('PUT', f'kv/held?acquire={agent.open_session()}', b'x')
         output = cluster.gavel(f'{command} --with-ephemeral --overwrite', 115, held)
@@ -125,13 +141,13 @@ def test_names_flags_and_types_come_out_as_meant(run: Run) -> None:
 
         assert agent.call('PUT', 'kv/large?flags=1')
         output = cluster.gavel(f'{command} --overwrite --skip-unfit',
-                               typed=export_of(large=('x' * 600_000, 0)))
-        assert 'too large' in output and 'copied 0 keys' in output
+                               typed=export_of(large=('x' * 600_000, 0), small=('', 0)))
+        assert 'too large' in output and 'copied 1 key' in output
 
 
 def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
     with ConsulCluster(run) as cluster, ConsulCluster(run) as other:
-        command = 'import consul - --consul-endpoint 127.0.0.1:'
+        command = 'import consul - --allow-partial --consul-endpoint 127.0.0.1:'
         for ours, theirs in (cluster, other), (other, cluster):
             assert 'different cluster' in ours.gavel(f'{command}{theirs.agent().port}', 125,
                                                      export_of(a=('', 1)))
@@ -154,7 +170,8 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
         assert cluster.root.call('GET', 'config/w/k') == 1
         cluster.root.call('PUT', 'quotas/full/', {'keys': 70})
         too_many = export_of(**{f'full_{number}': ('', 0) for number in range(100)})
-        assert 'copied 64 of 100' in cluster.gavel(command, 118, too_many, GAVEL_TOKEN_FILE='token')
+        assert 'quota-exceeded' in cluster.gavel(command, 116, too_many, GAVEL_TOKEN_FILE='token')
+        assert cluster.root.call('GET', 'config?prefix=full/')['items'] == []
         output = cluster.gavel(f'sudo {command}', 117, export_of(a=('', 1)))
         assert 'requires an access token' in output
 

@@ -148,8 +148,7 @@ def test_patroni_moves_from_consul_while_postgresql_runs(run: Run) -> None:
             process.terminate()
             process.wait(60)
 
-            export = old.ask('GET', 'kv/?recurse').body.decode()
-            cluster.gavel(f'import consul - --consul-endpoint 127.0.0.1:{port}', typed=export)
+            cluster.gavel(f'import consul http://127.0.0.1:{old.port} --consul-endpoint 127.0.0.1:{port}')
             patroni.settings.write_text(patroni.settings.read_text().replace(f':{old.port}', f':{port}'))
             with patroni.alone():
                 await_that('it leads', lambda: cluster.agent().ask('GET', 'kv/service/shop/leader').ok)

@@ -15,6 +15,7 @@ pytestmark = pytest.mark.namespace(HOSTS)
 
 # The resolver waits for five seconds, twice.
 SOONER_THAN_A_LOOKUP_S = 4
+ALIASES = 'n1.test,n2.test,n3.test,all.test'
 
 
 def test_all_move_and_their_names_follow(run: Run) -> None:
@@ -50,7 +51,7 @@ def test_slow_dns_and_dead_addresses_only_cost_time(run: Run) -> None:
 
 
 def test_a_lock_outlasts_its_member_while_dns_is_unresponsive(run: Run) -> None:
-    with NetworkCluster(run) as fleet:
+    with NetworkCluster(run, hosts=ALIASES) as fleet:
         fleet.start()
         first, _, third = fleet.members
         fleet.do('leader', 'transfer', 'n3')
@@ -63,7 +64,7 @@ def test_a_lock_outlasts_its_member_while_dns_is_unresponsive(run: Run) -> None:
 
 
 def test_a_lock_has_looked_up_its_other_endpoints_ahead(run: Run) -> None:
-    with NetworkCluster(run) as fleet:
+    with NetworkCluster(run, hosts=ALIASES) as fleet:
         fleet.start()
         first, second, _ = fleet.members
         fleet.do('leader', 'transfer', 'n3')
@@ -77,7 +78,7 @@ def test_a_lock_has_looked_up_its_other_endpoints_ahead(run: Run) -> None:
 
 
 def test_a_name_leads_past_a_member_that_hangs_and_follows_a_change(run: Run) -> None:
-    with NetworkCluster(run) as fleet:
+    with NetworkCluster(run, hosts=ALIASES) as fleet:
         fleet.start()
         first, second, third = fleet.members
         fleet.dns_server.names['all.test'] = [first.host.address, second.host.address]
@@ -92,7 +93,7 @@ def test_a_name_leads_past_a_member_that_hangs_and_follows_a_change(run: Run) ->
 
 
 def test_slow_lookups_do_not_leave_only_the_member_that_hangs(run: Run) -> None:
-    with NetworkCluster(run) as fleet:
+    with NetworkCluster(run, hosts=ALIASES) as fleet:
         fleet.start()
         fleet.dns_server.delay_s = 0.6
         fleet.members[2].send(signal.SIGSTOP)

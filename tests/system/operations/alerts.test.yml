@@ -95,6 +95,19 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="GavelIsSlow"}', value: 1}
+  - name: requests to the Consul API fail and are slow
+    interval: 1m
+    input_series:
+      - {series: 'gavel_http_requests_total{job="gavel",instance="n1",route="consul:/v1/kv/{key}",status="500"}', values: '0+10x20'}
+      - {series: 'gavel_http_route_seconds_bucket{job="gavel",instance="n1",route="consul:/v1/txn",le="0.5"}', values: '0+90x20'}
+      - {series: 'gavel_http_route_seconds_bucket{job="gavel",instance="n1",route="consul:/v1/txn",le="2.5"}', values: '0+100x20'}
+      - {series: 'gavel_http_route_seconds_bucket{job="gavel",instance="n1",route="consul:/v1/txn",le="+Inf"}', values: '0+100x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="GavelRequestsFail"}', value: 1}
+          - {labels: '{alertname="GavelIsSlow"}', value: 1}
   - name: the volume fills
     interval: 1m
     input_series:
@@ -178,20 +191,3 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="GavelRefusesConnections"}', value: 1}
-  - name: backups have stopped, and the member has restarted
-    interval: 1h
-    input_series:
-      - {series: 'gavel_last_backup_timestamp_seconds{job="gavel",instance="n1"}', values: '1 1 0x30'}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 27h
-        exp_samples:
-          - {labels: '{alertname="GavelBackupIsOld"}', value: 1}
-  - name: there never was a backup
-    interval: 1h
-    input_series:
-      - {series: 'gavel_last_backup_timestamp_seconds{job="gavel",instance="n1"}', values: '0x30'}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 27h
-        exp_samples: []

@@ -15,7 +15,7 @@ from support.ports import free_ports, release_ports
 from support.cluster import Cluster
 
 ALERTS = DOCS / 'monitoring/alerts.yml'
-CASES = Path(__file__).with_name('alerts.test.yml')
+CASES = [Path(__file__).with_name(name) for name in ('alerts.test.yml', 'backup-alerts.test.yml')]
 
 
 def promtool(*words: str, given: bytes = b'') -> None:
@@ -29,8 +29,8 @@ def rules() -> list[dict[str, str]]:
 
 def test_each_alert_fires_in_its_case_and_no_other() -> None:
     promtool('check', 'rules', str(ALERTS))
-    promtool('test', 'rules', str(CASES))
-    fired = set(re.findall(r'alertname="(\w+)"', CASES.read_text()))
+    promtool('test', 'rules', *map(str, CASES))
+    fired = set(re.findall(r'alertname="(\w+)"', ''.join(each.read_text() for each in CASES)))
     assert fired == {rule['alert'] for rule in rules()}
 
 

@@ -13,11 +13,15 @@ from urllib.parse import quote
 
 import pytest
 
-from e2e.operations.console import DOCS, gavel, gavel_at, running
+from e2e.operations.console import gavel, gavel_at, running
+from support.access import next_event
 from support.asking import Answer, ask, await_that
+from support.balancers import documented_settings
 from support.cluster import Cluster
+from support.member import Member
 from support.ports import free_ports, release_ports
 from support.run import Run
+from system.operations.health_checks import await_passed_checks, checks_of
 
 # These settings use the same addresses as docs/proxies.md.
 PLAIN = {
@@ -38,12 +42,6 @@ HAPROXY_DEFAULTS = '''defaults
     timeout client 50000
     timeout server 50000
 '''
-
-
-def documented_settings(program: str) -> str:
-    page = (DOCS / 'proxies.md').read_text()
-    [block] = re.findall(rf'^## {program}\n.*?^```\w+\n(.*?)^```$', page, re.M | re.S | re.I)
-    return str(block)
 
 
 def connect(port: int) -> http.client.HTTPConnection:
@@ -169,6 +167,58 @@ def test_haproxy_passes_a_request_on_while_no_member_is_ready(run: Run) -> None:
             reports = [f'gavel/{each.name} is DOWN' for each in cluster.members]
             await_that('all checks fail', lambda: all(each in log.read_text() for each in reports))
             assert ask(connect(port), 'GET', '/livez').ok
+
+
+def queue_through(cluster: Cluster, port: int, query: str = '') -> tuple[http.client.HTTPConnection, Member]:
+    """Waits for a lock that is held. Returns the connection, and the member at which the request is open."""
+    assert cluster.members[0].ask('PUT', '/v1/locks/deploy?ttl=10m').ok
+    connection = connect(port)
+    connection.request('PUT', f'/v1/locks/deploy?ttl=10m&wait=5m{query}')
+    await_that('it is queued', lambda: cluster.members[0].ask('GET', '/v1/locks/deploy').json()['queue'])
+    [member] = [each for each in cluster.members if each.metric('gavel_http_waiting')]
+    return connection, member
+
+
+def test_haproxy_moves_a_wait_away_from_a_frozen_member(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        with proxy(cluster, 'haproxy', documented_settings('haproxy')) as port:
+            await_passed_checks(cluster)
+            connection, member = queue_through(cluster, port)
+            other = next(each for each in cluster.members if each is not member)
+            token = other.ask('GET', '/v1/locks/deploy').json()['holders'][0]['token']
+            member.send(signal.SIGSTOP)
+            other.delete(f'/v1/locks/deploy?token={token}')
+            assert json.load(connection.getresponse())['held']
+
+
+def test_haproxy_keeps_a_stream_through_an_election(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        with proxy(cluster, 'haproxy', documented_settings('haproxy')) as port:
+            await_passed_checks(cluster)
+            connection = connect(port)
+            connection.request('GET', '/v1/watch?prefix=elected')
+            stream = connection.getresponse()
+            [member] = [each for each in cluster.members if each.metric('gavel_http_watches')]
+            # The election lasts until a check has failed.
+            others, failed = [each for each in cluster.members if each is not member], checks_of(member, 503)
+            for each in others:
+                each.send(signal.SIGSTOP)
+            await_that('a check has failed', lambda: checks_of(member, 503) > failed)
+            for each in others:
+                each.send(signal.SIGCONT)
+            cluster.write('elected', through=member)
+            assert next_event(stream)['key'] == 'elected'
+
+
+def test_haproxy_passes_on_the_disconnect_of_a_waiter(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        with proxy(cluster, 'haproxy', documented_settings('haproxy')) as port:
+            connection, member = queue_through(cluster, port, '&leave_after=1s')
+            connection.close()
+            await_that('it has left', lambda: not member.ask('GET', '/v1/locks/deploy').json()['queue'], 10)
 
 
 def test_haproxy_with_its_default_check_does_not_notice_a_stop_that_drains(run: Run) -> None:

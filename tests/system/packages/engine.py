@@ -1,4 +1,5 @@
 """Runs containers of the image with podman, each on its own host with a new address."""
+import contextlib
 import http.client
 import json
 import os
@@ -48,7 +49,8 @@ class Container:
 
     def end(self, number: int = signal.SIGTERM) -> int:
         if self.runs() and (pid := self.pid()):
-            os.kill(pid, number)
+            with contextlib.suppress(ProcessLookupError):  # The container has just exited by itself.
+                os.kill(pid, number)
         code = self.process.wait(120)
         if self.host.address:
             self.host.close()

@@ -1,5 +1,6 @@
 """Emulates what a kubelet and the cluster's DNS server do with a StatefulSet and its Services, as far as
 containers/kubernetes.yaml needs it. Probes run at each step, regardless of their periods."""
+import base64
 import os
 import re
 import shutil
@@ -13,9 +14,14 @@ from support.asking import await_that
 from system.packages.engine import Container, Engine
 
 
+def expand(text: str, variables: dict[str, str]) -> str:
+    return re.sub(r'\$\((\w+)\)', lambda it: variables[it[1]], text)
+
+
 class Kubelet:
-    def __init__(self, engine: Engine, documents: list[Any], secrets: dict[str, Path]) -> None:
-        self.engine, self.secrets = engine, secrets
+    def __init__(self, engine: Engine, documents: list[Any]) -> None:
+        self.engine = engine
+        self.secrets: dict[str, dict[str, str]] = {}
         self.services = [each for each in documents if each['kind'] == 'Service']
         [self.set] = [each for each in documents if each['kind'] == 'StatefulSet']
         assert self.set['spec']['podManagementPolicy'] == 'Parallel'
@@ -37,7 +43,7 @@ class Kubelet:
         for each in self.container['env']:
             if 'valueFrom' in each:
                 assert each['valueFrom'] == {'fieldRef': {'fieldPath': 'metadata.name'}}
-            found[each['name']] = re.sub(r'\$\((\w+)\)', lambda it: found[it[1]], each.get('value', name))
+            found[each['name']] = expand(each.get('value', name), found)
         return found
 
     def volume(self, name: str, volume: str) -> Path:
@@ -53,9 +59,16 @@ class Kubelet:
         folder.chmod(0o2775 if is_claim else 0o3777)
         for secret in (each['secret'] for each in self.pod['volumes']
                        if each['name'] == volume and 'secret' in each):
-            for file in self.secrets[secret['secretName']].iterdir():
-                Path(shutil.copy(file, folder)).chmod(secret['defaultMode'])
+            for key, value in self.secrets[secret['secretName']].items():
+                (folder / key).write_bytes(base64.b64decode(value))
+                (folder / key).chmod(secret['defaultMode'])
         return folder
+
+    def mounts(self, name: str) -> list[str]:
+        mounts = self.container['volumeMounts']
+        volumes = {volume: self.volume(name, volume) for volume in {each['name'] for each in mounts}}
+        return [f'{volumes[each["name"]] / expand(each.get("subPathExpr", ""), self.environment(name))}:'
+                f'{each["mountPath"]}:{"ro" if each.get("readOnly") else "rw"}' for each in mounts]
 
     def start(self, name: str) -> None:
         of_pod, of_container = self.pod['securityContext'], self.container['securityContext']
@@ -66,8 +79,7 @@ class Kubelet:
             '--read-only', '--read-only-tmpfs=false', '--security-opt=no-new-privileges',
             *(f'--cap-drop={each}' for each in of_container['capabilities']['drop']),
             *(f'--env={key}={value}' for key, value in self.environment(name).items()),
-            *(f'--volume={self.volume(name, each["name"])}:{each["mountPath"]}:'
-              f'{"ro" if each.get("readOnly") else "rw"}' for each in self.container['volumeMounts']),
+            *(f'--volume={each}' for each in self.mounts(name)),
             self.container['image'])
 
     def delete(self, name: str, number: int = signal.SIGTERM) -> int:

@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from support.asking import await_that
 from support.checkout import ROOT
 from support.namespaces import CONTAINERS
 from support.run import Run
@@ -19,26 +20,60 @@ from system.packages.kubelet import Kubelet
 from system.packages.schema import document_violations
 
 pytestmark = [pytest.mark.namespace(CONTAINERS), pytest.mark.unsanitized('packages')]
+YAML = importlib.import_module('yaml')
 
 
 def documents() -> list[Any]:
     manifest = (ROOT / 'containers/kubernetes.yaml').read_text()
-    return list(importlib.import_module('yaml').safe_load_all(manifest))
+    return list(YAML.safe_load_all(manifest))
 
 
-def make_secret(run: Run, folder: Path) -> dict[str, Path]:
-    """Runs the commands of docs/containers.md, with a fake kubectl that only collects the files."""
-    page = (ROOT / 'docs/containers.md').read_text()
-    [block] = re.findall(r'^```sh\n(gavel cert ca\n.*?)^```$', page, re.M | re.S)
-    kubectl = '''kubectl() {
-        [ "$1" = create ] || return 0
-        mkdir "$4"
-        for file in "${@:5}"; do find "${file#--from-file=}" -type f -exec cp {} "$4" ';'; done
-    }\n'''
-    subprocess.run(['bash', '-ec', kubectl + block], cwd=folder, check=True, stdout=subprocess.DEVNULL,
-                   env={**os.environ, 'PATH': f'{run.programs}:{os.environ["PATH"]}'})
-    assert not list((folder / 'gavel-certs').glob('*-ca.key'))
-    return {'gavel-certs': folder / 'gavel-certs'}
+class Operator:
+    """Types the commands of docs/containers.md. Its kubectl acts on the emulated kubelet."""
+
+    # The name of the Service stands in for kubectl port-forward.
+    FUNCTIONS = '''
+        gavel() {
+            if [ "$1" = init ]; then command gavel "$@"; else command gavel --endpoint gavel "$@"; fi
+        }
+        kubectl() {
+            case $1 in
+                apply) [ "${!#}" != - ] || cat >secrets.yaml ;;
+                get) ls pods | sed 's|^|pod/|' ;;
+                exec) [ -e "pods/${2#pod/}" ] && $PODMAN exec "$(<"pods/${2#pod/}")" "${@:4}" ;;
+                delete) touch "delete-${2#pod/}"; while [ -e "delete-${2#pod/}" ]; do sleep 0.1; done ;;
+            esac
+        }
+    '''
+
+    def __init__(self, run: Run, kubelet: Kubelet) -> None:
+        self.kubelet, self.folder = kubelet, kubelet.engine.folder / 'operator'
+        (self.folder / 'pods').mkdir(parents=True)
+        shutil.copy(ROOT / 'containers/kubernetes-secrets', self.folder)
+        self.environment = {'PATH': f'{run.programs}:{os.environ["PATH"]}', 'HOME': str(self.folder),
+                            'PODMAN': ' '.join(kubelet.engine.podman)}
+        self.log = kubelet.engine.folder / 'operator.log'
+
+    def start(self, beginning: str, name: str = 'gavel-3') -> 'subprocess.Popen[bytes]':
+        blocks = re.findall(r'^```sh\n(.*?)^```$', (ROOT / 'docs/containers.md').read_text(), re.M | re.S)
+        [block] = (each.replace('gavel-3', name) for each in blocks if each.startswith(beginning))
+        self.serve()
+        with self.log.open('ab') as log:
+            return subprocess.Popen(['bash', '-eo', 'pipefail', '-c', self.FUNCTIONS + block], stdout=log,
+                                    stderr=log, cwd=self.folder, env=self.environment)
+
+    def apply(self, beginning: str, name: str = 'gavel-3') -> None:
+        assert self.start(beginning, name).wait(60) == 0
+        secrets = list(YAML.safe_load_all((self.folder / 'secrets.yaml').read_text()))
+        assert [document_violations(each) for each in secrets] == [[], []]
+        self.kubelet.secrets = {each['metadata']['name']: each['data'] for each in secrets}
+
+    def serve(self) -> None:
+        for name, pod in list(self.kubelet.pods.items()):
+            (self.folder / 'pods' / name).write_text(pod.id)
+            if (request := self.folder / f'delete-{name}').exists():
+                assert self.kubelet.delete(name) == 0
+                request.unlink()
 
 
 def test_every_field_is_one_of_the_api(run: Run) -> None:
@@ -54,7 +89,9 @@ def test_every_field_is_one_of_the_api(run: Run) -> None:
 
 def test_the_life_of_a_cluster(run: Run) -> None:
     with Engine(run) as engine:
-        kubelet = Kubelet(engine, documents(), make_secret(run, engine.folder))
+        kubelet = Kubelet(engine, documents())
+        operator = Operator(run, kubelet)
+        operator.apply('gavel init k8s')
 
         def gavel(*words: str, at: str = 'gavel-0') -> str:
             ran = kubelet.pods[at].execute('gavel', *words)
@@ -74,33 +111,47 @@ def test_the_life_of_a_cluster(run: Run) -> None:
 
         kubelet.await_all_ready()
         gavel('put', 'app/motd', 'hello')
-        certs = engine.folder / 'certs'
-        assert subprocess.run([run.programs / 'gavel', 'doctor', '--endpoint=https://gavel:7400',
-                               f'--ca={certs}/member-ca.crt', f'--cert={certs}/clients/admin.crt'],
-                              stdout=subprocess.DEVNULL).returncode == 0
+        assert subprocess.run(['gavel', '--cluster=k8s', '--endpoint=gavel', 'doctor'],
+                              env=operator.environment, stdout=subprocess.DEVNULL).returncode == 0
+        for name, pod in kubelet.pods.items():
+            files = [file for file in Path(f'/proc/{pod.pid()}/root/etc').rglob('*') if file.is_file()]
+            assert [file.read_text() for file in files if b'PRIVATE KEY' in file.read_bytes()] == [
+                (operator.folder / f'k8s/hosts/{name}/member.key').read_text()]
 
-        # After a new tag, a lost node or scaling to zero, each pod returns at another address.
-        for name in reversed(kubelet.names()):
-            assert kubelet.delete(name) == 0
-            kubelet.await_all_ready()
+        # Kubernetes leaves a rollout to the loop of the manual, which waits while a pod is down.
+        assert kubelet.set['spec']['updateStrategy'] == {'type': 'OnDelete'}
+        old_pods = dict(kubelet.pods)
+        operator.serve()
+        kubelet.delete('gavel-2')
+        rollout = operator.start('for pod in')
+        await_that('the rollout waits', lambda: 'no: ' in operator.log.read_text())
+        assert not list(operator.folder.glob('delete-*'))
+        kubelet.run_until('it is rolled out', lambda: operator.serve() or rollout.poll() is not None)
+        assert rollout.returncode == 0 and not any(pod.runs() for pod in old_pods.values())
+
+        # After a lost node or scaling to zero, each pod returns at another address.
         kubelet.delete('gavel-0', signal.SIGKILL)
         await_voters()
         scale(0)
         scale(3)
         await_voters()
 
-        scale(5)
-        await_voters()
-        gavel('member', 'rm', 'gavel-4')
-        kubelet.run_until('it has ended', lambda: 'was removed from its cluster' in
-                          (engine.folder / 'gavel-4.log').read_text())
+        operator.apply('gavel --cluster k8s member init')
         scale(4)
-        shutil.rmtree(kubelet.claim('gavel-4'))
-        scale(5)
+        await_voters()
+        gavel('member', 'rm', 'gavel-3')
+        kubelet.run_until('it has ended', lambda: 'was removed from its cluster' in
+                          (engine.folder / 'gavel-3.log').read_text())
+        scale(3)
+        shutil.rmtree(kubelet.claim('gavel-3'))
+        operator.apply('gavel --cluster k8s member init')
+        scale(4)
         await_voters()
 
         # An initial member loses its volume.
         kubelet.delete('gavel-1', signal.SIGKILL)
+        kubelet.publish()
         shutil.rmtree(kubelet.claim('gavel-1'))
         gavel('member', 'rm', 'gavel-1')
+        operator.apply('gavel --cluster k8s member init', 'gavel-1')
         await_voters()

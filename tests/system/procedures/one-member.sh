@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Follows "Build from source" in install.md, and "Bootstrap by hand" in deploy.md without options.
+# Follows "Build from source" in install.md, and "Start a member by hand" in deploy.md without options.
 boot 1
 on 1 'man -w gaveld gavel >/dev/null; gaveld 2>gaveld.log &'
 eventually on 1 'env -u GAVEL_ENDPOINTS gavel put app/motd hello' >/dev/null

@@ -5,7 +5,8 @@
 boot 1
 install_on first 1
 await_ready_at 1
-at 1 'gavel cert ca; gavel cert member n1 --host 127.0.0.1; cp -r certs /root/certs' >/dev/null
+at 1 'gavel cert ca; gavel cert member n1 --host 127.0.0.1; cp -r certs /root/certs
+    gavel identity set app --policy everything; gavel token create app --file app.token' >/dev/null
 on 1 'mkdir -p /etc/systemd/system/gaveld.service.d; cat >/etc/systemd/system/gaveld.service.d/tls.conf' <<'END'
 [Service]
 LoadCredential=tls.crt:/root/certs/members/n1.crt
@@ -14,7 +15,7 @@ Environment=GAVELD_TLS_CERT=%d/tls.crt GAVELD_TLS_KEY=%d/tls.key
 END
 on 1 'systemctl daemon-reload; systemctl restart gaveld'
 
-over_tls() { on 1 "GAVEL_ENDPOINTS=https://127.0.0.1:7400 GAVEL_CA=certs/member-ca.crt gavel $1"; }
+over_tls() { on 1 "GAVEL_ENDPOINTS=https://127.0.0.1:7400 GAVEL_CA=certs/member-ca.crt gavel --token-file app.token $1"; }
 eventually over_tls 'put app/motd hello' >/dev/null
 
 before=$(property 1 MainPID)

@@ -30,17 +30,16 @@ at 1 '! systemctl restart gaveld 2>/dev/null'
 expect 'failed 78' "$(property 1 ActiveState) $(property 1 ExecMainStatus)"
 eventually on 1 'journalctl -u gaveld | grep -q "To keep its data"'
 
-from_page deploy.md '# on the host that has the data' | at 1 'cat >/etc/gavel/gaveld.toml; systemctl restart gaveld'
-for number in 2 3; do
-    from_page deploy.md '# on each other host' | sed "s/gavel2/gavel$number/g" |
-        at $number 'cat >/etc/gavel/gaveld.toml; systemctl restart gaveld'
-done
+type_commands "$(from_page deploy.md 'gavel init prod default=')" >/dev/null
+add_member 2
+await_prod_voters 'default n2'
+add_member 3
 await_three_voters 1
 await_ready_at 3
 expect mine "$(at 3 'gavel get app/motd')"
 
 # A removed member is not restarted in a loop, and its data may be deleted.
-at 1 'gavel member rm gavel3' >/dev/null
+at 1 'gavel member rm n3' >/dev/null
 eventually has 3 ActiveState inactive
 at 3 '! systemctl start gaveld 2>/dev/null'
 expect 'failed 78' "$(property 3 ActiveState) $(property 3 ExecMainStatus)"
@@ -48,8 +47,9 @@ expect 0 "$(apt_at 3 purge gavel | grep -c '^gavel: ' || true)"
 at 3 'test ! -e /var/lib/gavel'
 
 # A voter's data may be deleted only if the other voters form a majority without it.
-from_page deploy.md '# on each other host' | sed s/gavel2/gavel3/g | at 3 'mkdir /etc/gavel; cat >/etc/gavel/gaveld.toml'
 install_on first 3
+await_ready_at 3
+add_member 3
 await_three_voters 1
 eventually at 2 'gavel member can-stop' >/dev/null
 apt_at 2 purge gavel >/dev/null

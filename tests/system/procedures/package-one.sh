@@ -13,7 +13,7 @@ at 3 'systemctl stop gaveld'
 install_on second 3
 at 3 'systemctl start gaveld'
 
-at 1 "cp /packages/first.deb gavel_0.3.0_amd64.deb
+at 1 "cp /packages/first.deb gavel_0.4.0_amd64.deb
     $(from_page install.md 'sudo apt install ./gavel_' | sed 's/sudo apt/apt --yes/')" >/dev/null 2>&1
 await_ready_at 1
 at 1 'gavel ready --endpoint 127.0.0.1:7400' >/dev/null
@@ -22,7 +22,16 @@ expect 'root:_gavel:640 _gavel:_gavel:700' "$(at 1 'stat -c %U:%G:%a /etc/gavel/
 expect '_gavel gaveld' "$(at 1 "ps -o user=,comm= $(property 1 MainPID) | xargs")"
 expect '1min 30s 2min on-failure 5s 0 30s -500 65536' "$(for name in TimeoutStartUSec TimeoutStopUSec Restart \
     RestartUSec StartLimitIntervalUSec WatchdogUSec OOMScoreAdjust LimitNOFILE; do property 1 $name; done | xargs)"
-expect '' "$(at 1 "grep -v '^#' /etc/gavel/gaveld.toml | xargs")"
+
+# A new installation admits only root and the group gavel.
+settings_on() { at "$1" "grep -v '^#' /etc/gavel/gaveld.toml | xargs"; }
+restricted='require-access = true socket-group = gavel'
+as_user='setpriv --reuid=1 --regid=1'
+expect "$restricted" "$(settings_on 1)"
+for endpoint in unix:/run/gavel/gaveld.sock 127.0.0.1:7400; do
+    expect 1 "$(at 1 "$as_user --clear-groups gavel --endpoint $endpoint policy ls 2>&1 || true" | grep -c forbidden)"
+done
+at 1 "$as_user --groups=gavel gavel policy ls" >/dev/null
 
 # Backups are scheduled only on request.
 expect inactive "$(property 1 ActiveState gavel-backup.timer)"
@@ -34,6 +43,7 @@ at 1 'gaveld recover --backup /var/lib/gavel-backups/*; rm -r /var/lib/gavel-bac
 install_on second 1
 eventually runs_version 1 second
 expect '# second' "$(at 1 'tail -n 1 /etc/gavel/gaveld.toml')"
+expect "$restricted" "$(settings_on 1)"
 expect first "$(version_in 1 /usr/lib/gavel/gaveld.previous)"
 eventually has 1 ActiveState inactive gaveld-restart
 install_on second 1
@@ -43,6 +53,18 @@ eventually has 1 ActiveState inactive gaveld-restart
 # No client has written, so the purge leaves nothing.
 apt_at 1 purge gavel >/dev/null
 expect '' "$(at 1 'ls -d /var/lib/gavel* /etc/gavel /usr/lib/gavel 2>/dev/null || true')"
+
+# An upgrade of a version whose file had no restrictions adds none.
+at 1 'mkdir /etc/gavel /var/lib/gavel-package; echo "# old" | tee /etc/gavel/gaveld.toml /var/lib/gavel-package/gaveld.toml' >/dev/null
+for version in first second; do
+    install_on $version 1
+    eventually runs_version 1 $version
+    eventually has 1 ActiveState inactive gaveld-restart
+    expect '' "$(settings_on 1)"
+    at 1 "$as_user --clear-groups gavel status" >/dev/null
+done
+expect '# second' "$(at 1 'tail -n 1 /etc/gavel/gaveld.toml')"
+apt_at 1 purge gavel >/dev/null
 
 # A modified configuration file is kept, and a stopped member stays stopped.
 install_on first 1

@@ -28,7 +28,7 @@ eventually doctor_says 1 'gavel2: its restart is waiting for gavel1'
 at 1 'systemctl kill --signal=KILL gaveld-restart; systemctl stop gaveld'
 at 3 'systemctl start gaveld'
 await_ready_at 2 3
-at 2 "gavel session end $(at 2 'gavel session ls' | awk '/restart of gavel1/ { print $1 }')" >/dev/null
+at 2 "gavel session end --immediately $(at 2 'gavel session ls' | awk '/restart of gavel1/ { print $1 }')" >/dev/null
 eventually doctor_says 3 'gavel2: its restart is waiting because gavel1 is unreachable'
 expect first "$(version_on 2)"
 at 1 'systemctl start gaveld'

@@ -11,9 +11,9 @@ stop_everything() {
 # Runs steps 3 to 6 on the first machine, from the source that the option names.
 recover_cluster() {
     local cluster
-    cluster=$(on 1 "gaveld recover $1" | sed -n 's/.*--accept-loss //p')
+    cluster=$(on 1 "gaveld recover $1" | sed -n 's/.*--accept-loss \([0-9a-f]*\).*/\1/p')
     on 1 "gaveld recover $1 --make-cluster /var/lib/gavel --peer-address 10.0.0.1:7500 \
-        --accept-loss $cluster" >/dev/null
+        --accept-loss $cluster --access open" >/dev/null
     on 1 'sed -i /INITIAL_CLUSTER/d /etc/default/gaveld; systemctl enable --quiet --now gaveld'
     join_service 2
     join_service 3

@@ -10,6 +10,9 @@ other=$((first % 3 + 1))
 command=$(from_page monitoring.md journalctl)
 eventually on "$first" "$command | grep -q '^role role=leader leader=$first ballot='"
 
+# journald keeps every line of the service, because it may be an audit record.
+expect 0 "$(property 1 LogRateLimitIntervalUSec)"
+
 # jemalloc reads this file. If the sandbox hides it, jemalloc maps freed memory again.
 on 1 "cat /proc/$(property 1 MainPID)/root/proc/sys/vm/overcommit_memory" >/dev/null
 

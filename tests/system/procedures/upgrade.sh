@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Follows "Upgrade by hand" in upgrade.md. It starts with the released binary, if that is available.
-released=$("$(dirname "${BASH_SOURCE[0]}")/../../e2e/upgrades/prepare" --print 1)
+released=$("$(dirname "${BASH_SOURCE[0]}")/../../e2e/upgrades/prepare" --print 8)
 
 boot 1 2 3
 for number in 1 2 3; do

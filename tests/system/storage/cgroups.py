@@ -1,12 +1,15 @@
 """Creates memory cgroups below the cgroup of this process."""
 import contextlib
 import os
+import shlex
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import pytest
+
+from support.member import Member
 
 
 class Cgroup:
@@ -26,6 +29,13 @@ class Cgroup:
     def launcher(self) -> list[str]:
         """Returns a command prefix that runs a command in this cgroup."""
         return ['sh', '-c', 'echo $$ >"$0" && exec "$@"', str(self.directory / 'cgroup.procs')]
+
+
+def launch_with(member: Member, launcher: Sequence[str]) -> None:
+    script = member.volume / 'launch'
+    script.write_text(f'#!/bin/sh\nexec {shlex.join([*launcher, str(member.gaveld)])} "$@"\n')
+    script.chmod(0o700)
+    member.gaveld = script
 
 
 def own_directory() -> Path:

@@ -1,15 +1,15 @@
 """Small file systems fill up and are freed. No member may exit."""
+import itertools
 import os
 import re
 import subprocess
-import time
 
 import pytest
 
-from e2e.storage.helpers import delete_prefix, is_quiet
+from e2e.storage.helpers import commit, delete_prefix, is_quiet
 from support.asking import await_that
 from support.cluster import Cluster
-from support.member import FOR_LARGE_VALUES, MIB, SLOW, Member
+from support.member import FOR_LARGE_VALUES, MIB, Member
 from support.namespaces import MOUNTS
 from support.run import Run
 
@@ -18,7 +18,17 @@ pytestmark = pytest.mark.namespace(MOUNTS)
 
 def has_volume_alarm(member: Member) -> bool:
     codes = {alarm['code'] for alarm in member.status()['active_alarms']}
-    return bool(codes & {'disk-space-low', 'disk-space-insufficient', 'disk-full-for-state', 'disk-full'})
+    return bool(codes & {'disk-space-low', 'disk-space-insufficient', 'disk-full'})
+
+
+def logs_enough_space(log: str) -> bool:
+    """Returns whether a volume alarm was cleared without another one replacing it at the same reading."""
+    changes = re.findall(r'code=(\S+) severity=\S+ free_bytes=(\d+) event=alarm-(\w+)', log)
+    assert changes, 'the log has no alarm about the volume'
+    for (code, free, change), (next_code, next_free, _) in zip(changes, [*changes[1:], ('', '', '')]):
+        if change == 'cleared' and (next_free != free or next_code == code):
+            return True
+    return False
 
 
 def grow_until_refused(cluster: Cluster) -> None:
@@ -56,6 +66,72 @@ def test_a_state_that_fills_the_volumes_is_refused_and_can_be_deleted(run: Run) 
             delete_prefix(cluster)
             cluster.write('grown/again', MIB)
         cluster.expect_healthy()
+
+
+def test_deleting_a_state_that_fills_its_share_leaves_space_for_compaction(run: Run) -> None:
+    """The deleted values are written again as key history, next to the files that still hold them."""
+    with Cluster(run, 1, volume_mib=200) as cluster:
+        member, = cluster.members
+        cluster.start()
+        for _ in range(3):
+            grow_until_refused(cluster)
+
+            delete_prefix(cluster)
+
+            cluster.write('grown/again', MIB)
+        cluster.expect_healthy()
+        assert 'code=disk-full ' not in member.log()
+
+
+def test_a_member_without_space_for_a_compaction_waits_until_space_is_freed(run: Run) -> None:
+    with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
+        member, = cluster.members
+        cluster.start()
+        for number in range(200):
+            cluster.write(f'k{number}', MIB // 4)
+        assert member.stop_with_state_written() == 0
+        member.leave_free_space(20 * MIB)
+        cluster.start()
+        numbers = itertools.cycle(range(200))
+
+        await_that('overwritten rows fill the volume',
+                   lambda: not cluster.put(f'k{next(numbers)}', MIB // 4).ok and member.alarm('disk-full'))
+
+        member.free_volume()
+        cluster.expect_healthy()
+
+
+def test_a_member_drops_a_snapshot_that_does_not_fit_for_a_newer_smaller_one(run: Run) -> None:
+    with Cluster(run, 1, ['--log-map-size=16MiB'], volume_mib=1024) as cluster:
+        leader, = cluster.members
+        cluster.start()
+        away = cluster.add('learner')
+        cluster.start()
+        cluster.expect_healthy()
+        assert away.stop() == 0
+        for number in range(200):  # This writes more than the log holds.
+            assert leader.ask('PUT', f'/v1/config/bulk/{number}', b'v' * (MIB // 4)).ok
+        commit(leader)
+        away.leave_free_space(30 * MIB)
+        away.start()
+        await_that('the snapshot does not fit', lambda: 'code=disk-full ' in away.log())
+
+        def has_fetched_again() -> bool:
+            assert away.ask('GET', '/readyz').status == 503
+            return away.log().count('event=snapshot-installing') > installs
+
+        installs = away.log().count('event=snapshot-installing')
+        await_that('it has fetched again', has_fetched_again)
+        await_that('nobody counts on it', lambda: leader.alarm('member-disk-unwritable'))
+        assert leader.ask('DELETE', '/v1/config/bulk?recursive=true').ok
+        for number in range(200):
+            assert leader.ask('DELETE', f'/v1/history?key=bulk/{number}').ok
+        commit(leader)
+
+        cluster.expect_healthy()
+        assert 'event=snapshot-no-space' in away.log()
+        assert not logs_enough_space(away.log().partition('event=snapshot-no-space')[0])
+        assert away.ask('GET', '/v1/config/bulk/7').status == 404
 
 
 def test_a_member_that_was_offline_catches_up_with_a_full_state(run: Run) -> None:
@@ -103,7 +179,8 @@ def test_one_full_volume_stops_only_its_member_until_space_is_freed(run: Run) ->
         elections, full_id = full.metric('gavel_elections_total'), full.status()['member_id']
         assert other.ask('POST', '/v1/leader?force=true', b'{"member_id":%d}' % full_id).status > 500
         assert full.metric('gavel_elections_total') == elections
-        assert full.ask('GET', '/v1/backup?consistency=stale').ok
+        # A merge that finishes meanwhile needs the space that the backup holds, and aborts it.
+        await_that('it serves a backup', lambda: full.ask('GET', '/v1/backup?consistency=stale').ok)
         await_that('others grant locks', lambda: other.ask('PUT', '/v1/locks/deploy?ttl=60s').ok)
         full.free_volume()
         cluster.expect_healthy()
@@ -128,11 +205,11 @@ def test_members_use_their_reserves_when_other_programs_fill_all_volumes(run: Ru
         cluster.expect_healthy()
 
 
-def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
+def test_the_reserve_holds_what_a_small_delete_writes(run: Run) -> None:
     with Cluster(run, 1, volume_mib=1024) as cluster:
         member, = cluster.members
         cluster.start()
-        for number in range(130):
+        for number in range(40):
             cluster.write(f'grown/{number}', MIB)
         assert member.stop_with_state_written() == 0
         cluster.start()
@@ -143,24 +220,27 @@ def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
         assert member.stop() == 0, 'the state has found no room'
 
 
-def test_lmdb_tables_use_their_reserve_and_move_to_files_once_there_is_space(run: Run) -> None:
-    with Cluster(run, 1, volume_mib=1024) as cluster:
+def test_a_conversion_without_space_names_the_missing_bytes_and_changes_nothing(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=256, level=1) as cluster:
         member, = cluster.members
-        cluster.start_in_tables()
-        for number in range(130):
-            cluster.write(f'grown/{number}', MIB)
+        cluster.start()
+        for number in range(10):
+            cluster.write(f'k{number}', MIB)
         cluster.stop()
-        cluster.start()
-        member.fill_volume()
+        member.leave_free_space(2 * MIB)
+        tables, filler = member.directory / 'state/data.mdb', member.volume / 'filler'
+        before = tables.read_bytes()
+        member.gaveld = run.programs / 'gaveld'
 
-        await_that('it rises', lambda: member.ask('POST', '/v1/upgrade').ok)
-        delete_prefix(cluster)
+        member.start()
 
-        assert member.stop() == 0, 'the state has found no room'
-        assert not member.row_files() and 'MiB more free' in member.log()
+        assert member.wait() == 1
+        missing, = re.findall(r'needs (\d+) more bytes', member.log())
+        assert sorted(os.listdir(tables.parent)) == ['data.mdb', 'lock.mdb'] and tables.read_bytes() == before
+        os.truncate(filler, filler.stat().st_size - int(missing) - MIB // 4)  # Each start adds to the log.
+        member.start()
+        assert member.await_ok('/livez') and member.row_files()
         member.free_volume()
-        cluster.start()
-        await_that('it has moved', member.row_files)
         cluster.expect_healthy()
 
 
@@ -169,53 +249,25 @@ def test_merges_use_the_reserve_and_restore_it(run: Run) -> None:
         with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
             member, = cluster.members
             cluster.start()
-            for number in range(30):
-                cluster.write(f'grown/{number}', MIB)
+            # With its history, the state stays below its share: a third of itself plus the reserve.
+            cluster.write('grown', MIB)
             for _ in range(120):  # This fills the key's history.
-                cluster.write('hot', MIB // 8)
+                cluster.write('hot', MIB // 16)
             reserve = member.directory / 'state/reserve'
-            await_that('room is reserved', lambda: reserve.stat().st_blocks * 512 > 80 * MIB)
+            await_that('room is reserved', lambda: reserve.stat().st_blocks * 512 >= 64 * MIB)
 
             for _ in range(6):
                 # The member must be idle, or the filler could take the space that a merge has just freed.
                 await_that('it is quiet', lambda: is_quiet(member))
                 member.fill_volume()
-                for _ in range(300):  # This is enough for a merge of all files.
-                    cluster.write('hot', MIB // 8)
+                for _ in range(400):  # This is enough for a merge of all files.
+                    cluster.write('hot', MIB // 16)
                 if restarts:
                     assert member.stop() == 0
                     cluster.start()
 
+            member.free_volume()  # The check adds a key, which a full volume refuses.
             cluster.expect_healthy()
-
-
-def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
-    # Large values alone would be written sooner, and so would a state whose slots pass a round number.
-    with Cluster(run, 1, options=['--first-revision=1'], volume_mib=16_384) as cluster:
-        member, = cluster.members
-        began = time.monotonic()
-        cluster.start()
-        # On a busy machine Python needs more than a minute for so many puts.
-        for keys, size in (5_000, 16), (9_900, 5_000):
-            subprocess.run([run.programs / 'gavel-bench', 'fill', f'--endpoint=127.0.0.1:{member.port}',
-                            f'--keys={keys}', f'--value-size={size}', '--clients=16', '--idempotency=none'],
-                           stdout=subprocess.DEVNULL, check=True, timeout=300)
-        reserve = member.directory / 'state/reserve'
-
-        def has_reserved() -> bool:
-            cluster.write('busy')  # An idle member would write its state.
-            return reserve.stat().st_blocks * 512 > 110 * MIB
-        await_that('room is reserved', has_reserved, 9)
-        await_that('the volume is full', member.shrink_volume, 9)
-        if SLOW and time.monotonic() - began > 60:
-            pytest.skip('under the thread sanitizer, the state was written before the volume was full')
-        assert member.file_bytes('state') < 16 * MIB, 'the values are written already'
-
-        delete_prefix(cluster, 'bench')
-
-        # A shutdown would leave this many commands to the next start.
-        await_that('the state has found room', lambda: is_quiet(member))
-        assert member.stop() == 0
 
 
 def test_members_that_cannot_write_wait_and_can_be_stopped(run: Run) -> None:
@@ -239,7 +291,7 @@ def test_members_that_cannot_write_wait_and_can_be_stopped(run: Run) -> None:
         cluster.expect_healthy()
 
 
-def test_a_member_without_inodes_keeps_writing_to_its_log(run: Run) -> None:
+def test_a_member_without_inodes_waits_until_it_has_some(run: Run) -> None:
     with Cluster(run, 1, volume_mib=512) as cluster:
         member, = cluster.members
         cluster.start()
@@ -249,12 +301,11 @@ def test_a_member_without_inodes_keeps_writing_to_its_log(run: Run) -> None:
         subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files - inodes.f_ffree}'], check=True)
 
         cluster.write('k')
-        await_that('it says so', lambda: member.alarm('disk-full-for-state'))
+        await_that('it says so', lambda: member.alarm('disk-full'))
 
-        assert cluster.put('meanwhile').ok and 'code=disk-full ' not in member.log()
-        await_that('only the reserve has blocks', member.shrink_volume)
+        assert cluster.put('meanwhile').status == 503
         subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files}'], check=True)
-        await_that('the state is written', lambda: not member.alarm('disk-full-for-state'), 120)
+        await_that('the state is written', lambda: not member.alarm('disk-full'), 120)
         cluster.expect_healthy()
 
 

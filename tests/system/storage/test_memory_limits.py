@@ -1,12 +1,11 @@
 """Members under memory limits raise an alarm, reject growth and recover. None of them is killed."""
 import contextlib
 import json
-import shlex
 import signal
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -14,22 +13,15 @@ import pytest
 
 from support.asking import Answer, await_that
 from support.cluster import Cluster
-from support.levels import RELEASES, gaveld_of, released_file
+from support.levels import PREVIOUS, gaveld_of, released_file
 from support.member import MIB, Member
 from support.run import Run
-from system.storage.cgroups import Cgroup, scratch_cgroup
+from system.storage.cgroups import Cgroup, launch_with, scratch_cgroup
 
 pytestmark = pytest.mark.unsanitized('sanitizers multiply the memory of a member')
 
 STATE_ALARM = 'state-memory-usage'
 REJECTION_ALARMS = ('member-storage-full', 'disk-space-insufficient')
-
-
-def launch_with(member: Member, launcher: Sequence[str]) -> None:
-    script = member.volume / 'launch'
-    script.write_text(f'#!/bin/sh\nexec {shlex.join([*launcher, str(member.gaveld)])} "$@"\n')
-    script.chmod(0o700)
-    member.gaveld = script
 
 
 @contextlib.contextmanager
@@ -69,9 +61,6 @@ def fill(cluster: Cluster) -> None:
         has_warned = has_warned or bool(cluster.members[0].alarm(STATE_ALARM))
         rejections = rejections + 1 if is_rejected(cluster.put(f'large/{number}', MIB)) else 0
         assert has_warned or not rejections, 'no alarm came before the rejection'
-        if rejections == 16:
-            for member in cluster.members:
-                member.await_state_written()
         if rejections == 17:
             return
         assert all(member.runs() for member in cluster.members)
@@ -79,9 +68,7 @@ def fill(cluster: Cluster) -> None:
 
 
 def is_still_full(cluster: Cluster) -> bool:
-    """The estimate counts the watch history only once that is committed. A value or two may have left it."""
-    for member in cluster.members:
-        member.await_state_written()
+    """A value or two may have left the watch history."""
     return any(is_rejected(cluster.put(f'large/more/{number}', MIB)) for number in range(4))
 
 
@@ -143,6 +130,28 @@ def test_full_members_serve_restart_catch_up_and_recover_after_deletes(run: Run)
         cluster.expect_healthy()
 
 
+def test_a_member_without_memory_for_a_snapshot_waits_until_its_limit_is_raised(run: Run) -> None:
+    with in_cgroups(run, 1024 * MIB, '--log-map-size=32MiB') as (cluster, cgroups):
+        last = cluster.members[2]
+        for batch in range(130):
+            assert put_many(cluster.members[0], f'large/{batch}', 100, 'v' * 10_000).ok
+        last.await_state_written()
+        last.stop()
+        for number in range(40):  # The log no longer reaches back to the stopped member.
+            cluster.write(f'more/{number % 2}', MIB)
+        cgroups[last].limit(320 * MIB)
+
+        last.start()
+
+        assert last.await_ok('/livez')
+        await_that('it has begun again', lambda: not last.runs()
+                   or last.metric('gavel_snapshot_bytes_received_total') > 250 * MIB)
+        assert last.runs() and last.alarm('memory-exhausted')
+        cgroups[last].limit(1024 * MIB)
+        cluster.expect_healthy()
+        await_no_alarms(cluster)
+
+
 def test_overwrites_cost_the_oldest_key_history_but_no_rejection(run: Run) -> None:
     with in_cgroups(run, 256 * MIB) as (cluster, _):
         leader = cluster.leader()
@@ -172,14 +181,19 @@ def test_the_queue_for_a_stalled_follower_fits_the_memory_of_the_leader(run: Run
     with in_cgroups(run, 256 * MIB, '--peer-queue=1GiB') as (cluster, _):
         leader = cluster.leader()
         follower = next(member for member in cluster.members if member is not leader)
-        assert follower.process
-        follower.process.send_signal(signal.SIGSTOP)
-        try:
-            for number in range(24):
-                assert cluster.put(f'key/{number % 4}', MIB, leader).ok
-            assert leader.metric('gavel_peer_messages_dropped_total') > 0
-        finally:
-            follower.process.send_signal(signal.SIGCONT)
+
+        def drops_messages() -> bool:
+            cluster.expect_healthy()
+            follower.send(signal.SIGSTOP)
+            try:
+                for number in range(24):
+                    assert cluster.put(f'key/{number % 4}', MIB, leader).ok
+                return leader.metric('gavel_peer_messages_dropped_total') > 0
+            finally:
+                follower.send(signal.SIGCONT)
+
+        # If TCP stalls too, the leader closes the connection before its queue is full.
+        assert any(drops_messages() for _ in range(3))
 
 
 def test_plain_idempotency_keys_leave_memory_for_locks_and_other_writes(run: Run) -> None:
@@ -187,8 +201,8 @@ def test_plain_idempotency_keys_leave_memory_for_locks_and_other_writes(run: Run
         member = cluster.members[0]
         launch_with(member, ['prlimit', f'--stack={8 * MIB}', f'--data={448 * MIB}'])
         cluster.start()
-        # This leaves 25 MiB, or some 130,000 keys, below seven eighths of the share.
-        keys_max = member.metric('gavel_state_memory_bytes_max') // 8 * 7 - 25 * MIB
+        # This leaves the watch history, and 25 MiB or some 130,000 keys, below seven eighths of the share.
+        keys_max = member.metric('gavel_state_memory_bytes_max') // 8 * 7 - 45 * MIB
         for number in range(keys_max // 5 * 4 // MIB):
             cluster.write(f'large/{number}', MIB)
 
@@ -206,9 +220,8 @@ def test_plain_idempotency_keys_leave_memory_for_locks_and_other_writes(run: Run
         assert member.alarm(STATE_ALARM) and not any(map(member.alarm, REJECTION_ALARMS))
         assert member.ask('PUT', '/v1/locks/free?ttl=1m', headers={'Idempotency-Key': 'lock'}).ok
         run_program(run.programs / 'gavel', 'put', 'new', 'value')
-        for level in RELEASES:
-            for command in 'lock job -- true', 'session new', f'rm large/{level}':
-                run_program(released_file(level, 'gavel'), *command.split())
+        for command in 'lock job -- true', 'session new', f'rm large/{PREVIOUS}':
+            run_program(released_file(PREVIOUS, 'gavel'), *command.split())
 
 
 def test_the_limit_of_one_follower_stops_concurrent_writers_until_it_is_raised(run: Run) -> None:
@@ -292,7 +305,7 @@ def test_the_pages_of_lmdb_do_not_count_as_memory_before_or_during_the_upgrade(r
 
 
 def test_a_member_under_a_resource_limit_rejects_growth_and_restarts(run: Run) -> None:
-    for limit in f'--data={384 * MIB}', f'--as={704 * MIB}':
+    for limit in f'--data={384 * MIB}', f'--as={480 * MIB}':
         with Cluster(run, 1, ['--log-map-size=64MiB', '--state-map-size=192MiB']) as cluster:
             launch_with(cluster.members[0], ['prlimit', f'--stack={8 * MIB}', limit])
             cluster.start()

@@ -15,11 +15,11 @@ from e2e.upgrades.state import expect_kept, history_of, read_state
 from e2e.upgrades.usage import await_level, expect_one_state, finalise_upgrade, use_everything
 from support.asking import ask
 from support.cluster import Cluster
-from support.levels import RELEASES, released_file
+from support.levels import OLDEST_SERVED, RELEASES, released_file
 from support.member import Member
 from support.namespaces import LOOPBACK
 from support.run import Run
-from system.upgrades.helpers import clock_at
+from system.upgrades.helpers import clock_at, consul_port_of, with_stars
 
 pytestmark = pytest.mark.namespace(LOOPBACK)
 
@@ -30,10 +30,6 @@ def get(port: int, target: str, token: str = '') -> Any:
         response = ask(connection, 'GET', f'/v1/{target}', headers=headers)
     assert response.ok, f'{target}: {response}'
     return response.json()
-
-
-def consul_port_of(member: Member) -> int:
-    return member.port + 1_100
 
 
 def responses_of(member: Member, token: str) -> dict[str, Any]:
@@ -65,7 +61,7 @@ def unpack(archive: Path, cluster: Cluster) -> Any:
 
 
 def expect_responses(cluster: Cluster, then: dict[str, Any], when: str) -> None:
-    expected = {field: value for field, value in then.items() if field != 'token'}
+    expected = {field: value for field, value in with_stars(then).items() if field != 'token'}
     for member in cluster.members:
         expect_kept(expected, responses_of(member, then.get('token', '')), f'{member.name} {when}')
 
@@ -75,10 +71,10 @@ def test_three_members_respond_as_the_release_did_before_and_after_the_upgrade(r
         with Cluster(run) as cluster:
             then = unpack(released_file(level, 'data.tar.xz'), cluster)
             cluster.start()
-            await_level(cluster, level)
+            await_level(cluster, OLDEST_SERVED)
             expect_responses(cluster, then, f'at level {level}')
 
-            finalise_upgrade(cluster, level)
+            finalise_upgrade(cluster, OLDEST_SERVED)
             expect_responses(cluster, then, f'after the upgrade from level {level}')
             cluster.stop()
             cluster.start()

@@ -7,6 +7,8 @@ namespace {
 
 using testing::Desk;
 
+const std::string first_chunk = "00000003\r\none\r\n";
+
 TEST(BackupResource, SendsAPieceWhenTheOneBeforeHasLeft) {
     Desk desk;
     const auto written = desk.gateway.put("a", "v");
@@ -15,18 +17,19 @@ TEST(BackupResource, SendsAPieceWhenTheOneBeforeHasLeft) {
 
     EXPECT_EQ(call->status(), 200U);
     EXPECT_EQ(call->field("Content-Type"), "application/vnd.gavel.backup");
-    EXPECT_EQ(call->stream, "one") << "no more until it has been taken";
+    EXPECT_EQ(call->field("Transfer-Encoding"), "chunked");
+    EXPECT_EQ(call->stream, first_chunk) << "no more until it has been taken";
     EXPECT_EQ(desk.gateway.pieces_read, 1);
     ASSERT_EQ(desk.gateway.backups_asked.size(), 1U);
     EXPECT_EQ(desk.gateway.backups_asked[0], written) << "what was acknowledged is in it";
 
     call->events.on_drained();
     desk.take_mail();
-    EXPECT_EQ(call->stream, "onetwo");
+    EXPECT_EQ(call->stream, first_chunk + "00000003\r\ntwo\r\n");
     EXPECT_FALSE(call->ended);
     call->events.on_drained();
     desk.take_mail();
-    EXPECT_EQ(call->stream, "onetwothree");
+    EXPECT_TRUE(call->stream.ends_with("two\r\n00000005\r\nthree\r\n0\r\n\r\n"));
     EXPECT_FALSE(call->ended) << "the last piece has as much time as the others";
     call->events.on_drained();
     EXPECT_TRUE(call->ended);
@@ -45,7 +48,7 @@ TEST(BackupResource, HasABoundedNumberUnderWay) {
     one->events.on_gone();
     EXPECT_EQ(desk.gateway.backups_open, 1);
     EXPECT_EQ(desk.get("/v1/backup")->status(), 200U);
-    EXPECT_EQ(two->stream, "one");
+    EXPECT_EQ(two->stream, first_chunk);
 }
 
 TEST(BackupResource, EndsEarlyWhenItCannotGoOn) {
@@ -55,7 +58,7 @@ TEST(BackupResource, EndsEarlyWhenItCannotGoOn) {
     unreadable->events.on_drained();
     desk.take_mail();
     EXPECT_TRUE(unreadable->ended);
-    EXPECT_EQ(unreadable->stream, "one");
+    EXPECT_EQ(unreadable->stream, first_chunk) << "the final chunk is missing";
 
     desk.gateway.backup_pieces = {"one", "two", "three"};
     const auto slow = desk.get("/v1/backup");

@@ -5,7 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <string>
 
-#include "api/server/sliced_task_queue.h"
+#include "api/server/pacing.h"
 #include "tests/unit/api/desk.h"
 
 namespace gavel::api {

@@ -1,8 +1,8 @@
 // These tests need no real member. The others are in tests/e2e/consul/ and tests/system/consul/.
 #include <gmock/gmock.h>
 
-#include "api/consul/ids.h"
-#include "api/consul/request.h"
+#include "api/consul/entries.h"
+#include "api/consul/messages.h"
 #include "desk.h"
 
 namespace gavel::api::testing {
@@ -21,30 +21,6 @@ protected:
         return get(target + "wait=10s&index=" + get(target)->field("X-Consul-Index"));
     }
 };
-
-TEST(ConsulApiBelowItsLevel, SaysWhatIsMissing) {
-    Desk desk;
-    desk.speaks_consul = desk.gateway.refuses_what_the_level_lacks = true;
-
-    for (const auto& call :
-         {desk.get("/v1/kv/a"), desk.put("/v1/kv/a"), desk.put("/v1/session/create")}) {
-        EXPECT_EQ(call->status(), 500U);
-        EXPECT_THAT(call->answer.value().body, HasSubstr("level"));
-    }
-}
-
-TEST(ConsulApiBelowItsLevel, RefusesALongKeyNameAsInvalid) {
-    Desk desk;
-    desk.speaks_consul = desk.gateway.refuses_what_the_level_lacks = true;
-    desk.gateway.run(statemachine::RaiseLevel{statemachine::long_names_level - 1, 1});
-    const std::string target = "/v1/kv/" + std::string(400, 'k');
-
-    EXPECT_EQ(desk.put(target)->status(), 200U);
-    const auto refused = desk.put(target + 'k');
-    EXPECT_EQ(refused->status(), 400U);
-    EXPECT_THAT(refused->answer.value().body, HasSubstr("upgrade"));
-    EXPECT_EQ(desk.get(target + 'k')->status(), 404U);
-}
 
 TEST_F(ConsulApi, WakesAQueryOnlyWhenItsResultChanges) {
     put("/v1/kv/a/present", "1");
@@ -118,9 +94,9 @@ TEST_F(ConsulApiAfterNarrowing, ListsNoSessionToACallerWithoutAToken) {
     }
 }
 
-TEST_F(ConsulApiAfterNarrowing, LetsTheClientThatKnowsTheSessionKeepIt) {
-    EXPECT_EQ(get("/v1/session/info/" + session)->json().size(), 1U);
-    EXPECT_EQ(put("/v1/session/renew/" + session)->status(), 200U);
+TEST_F(ConsulApiAfterNarrowing, LetsAClientKeepItsSessionOnlyWithAToken) {
+    EXPECT_EQ(put("/v1/session/renew/" + session)->status(), 403U);
+    EXPECT_EQ(ask(Method::put, "/v1/session/renew/" + session, "", {admin})->status(), 200U);
 }
 
 TEST_F(ConsulApiAfterNarrowing, HidesTheRevisionFromACallerWithoutAToken) {
@@ -188,7 +164,7 @@ TEST_F(ConsulApiAfterNarrowing, EndsAWaitWhenItsCallerLosesThePermission) {
     ASSERT_FALSE(held->answer);
 
     change_access(statemachine::SetIdentity{{.name = "ann"}});
-    hub.on_access_changed();
+    hub.on_access_changed(gateway.access());
     take_mail();
 
     EXPECT_EQ(held->status(), 403U);

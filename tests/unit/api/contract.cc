@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "api/http.h"
+#include "api/text.h"
 
 namespace gavel::api {
 
@@ -88,7 +89,7 @@ void Inspection::check_body(const json& response, const Response& answer) {
         return;
     }
     const auto& content = response.at("content");
-    std::string type(answer.field("Content-Type"));
+    std::string type(field_of(answer, "Content-Type"));
     type = type.substr(0, type.find(';'));
     if (!content.contains(type)) {
         if (!content.contains("*/*")) fault("type " + type + " is not documented");
@@ -215,10 +216,19 @@ const json& Contract::operation(const Route& route) {
     return document().at("paths").at(route.template_text()).at(method_of(route));
 }
 
+std::string_view field_of(const Response& response, std::string_view name) {
+    for (std::string_view rest = response.fields; !rest.empty();) {
+        std::string_view line = take_part(rest, '\n');
+        if (take_part(line, ':') == name) return line.substr(1, line.size() - 2);
+    }
+    return {};
+}
+
 std::vector<std::string> Contract::faults(const Route& route, const Response& answer,
                                           bool with_body) {
     Inspection inspection;
-    const auto status = std::to_string(answer.status);
+    // Any request can be misdirected, so the operations leave that status to their default.
+    const auto status = answer.status == 421 ? "default" : std::to_string(answer.status);
     const auto& responses = operation(route).at("responses");
     if (!responses.contains(status)) return {"status " + status + " is not documented"};
     const json& response = resolve(responses.at(status));

@@ -9,6 +9,9 @@
 
 namespace gavel::api::testing {
 
+// Returns the value of a header field that was added to the response, or an empty view.
+std::string_view field_of(const Response& response, std::string_view name);
+
 // docs/openapi.yaml as a judge of answers: each status, field and member that is seen has to stand
 // in it, and each that it says is always there has to be seen.
 class Contract {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "api/access/authorisation.h"
-#include "api/consul/request.h"
+#include "api/consul/messages.h"
 #include "tests/unit/api/contract.h"
 
 namespace gavel::api::testing {
@@ -52,7 +52,7 @@ nlohmann::json FakeCall::json() const { return nlohmann::json::parse(answer.valu
 std::string FakeCall::code() const { return json().at("code"); }
 
 std::string FakeCall::field(std::string_view field_name) const {
-    return std::string(answer.value().field(field_name));
+    return std::string(field_of(answer.value(), field_name));
 }
 
 Desk::Desk(ServerOptions given, statemachine::Limits limits,

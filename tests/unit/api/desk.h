@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "api/access/rate_limiter.h"
-#include "api/access/auth_refresh.h"
+#include "api/access/authorisation.h"
+#include "api/access/limits.h"
 #include "api/consul/agent.h"
-#include "api/consul/large_read_limiter.h"
+#include "api/consul/blocking.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/router.h"

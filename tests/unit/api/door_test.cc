@@ -9,7 +9,7 @@ Request request(std::vector<Header> headers, Method method = Method::put) {
     return {.method = method, .target = "/v1/config/a", .headers = std::move(headers)};
 }
 
-std::optional<ProblemCode> door_refusal(const Request& asked, bool loopback = true,
+std::optional<ProblemKind> door_refusal(const Request& asked, bool loopback = true,
                                         std::vector<std::string> hosts = {}) {
     const auto problem = refuse(asked, {loopback, hosts, {}});
     return problem ? std::optional(problem->code) : std::nullopt;

@@ -17,37 +17,33 @@ Precondition condition(const std::string* if_match, const std::string* if_none_m
 TEST(EntityTag, IsTheQuotedRevision) { EXPECT_EQ(etag(17), "\"17\""); }
 
 TEST(EntityTags, AreAListOrAStar) {
-    EXPECT_EQ(*parse_entity_tags("*"), (EntityTags{.any = true}));
-    EXPECT_EQ(*parse_entity_tags(" \"1\" , W/\"2\",,\"3\" "),
-              (EntityTags{.tags = {{false, 1}, {true, 2}, {false, 3}}}));
+    EXPECT_EQ(*parse_if_none_match("*"), (Precondition{Kind::absent, {}}));
+    EXPECT_EQ(*parse_if_none_match(" \"1\" , W/\"2\",,\"3\" "),
+              (Precondition{Kind::none_matches, {1, 2, 3}}));
 }
 
 TEST(EntityTags, AreRefusedWhenTheyAreNotQuoted) {
     for (const auto* text : {"", " ", ",", "17", "\"17", "17\"", "\"1\" \"2\"", "* , \"1\"", "**",
                              "w/\"1\"", "W/1", "\"1\";"}) {
-        EXPECT_FALSE(parse_entity_tags(text)) << text;
+        EXPECT_FALSE(parse_if_match(text)) << text;
     }
 }
 
 TEST(EntityTags, AreAtMost128) {
     std::string many;
     for (int i = 0; i < 128; ++i) many += "\"1\",";
-    EXPECT_TRUE(parse_entity_tags(many));
-    EXPECT_FALSE(parse_entity_tags(many + "\"1\""));
+    EXPECT_TRUE(parse_if_match(many));
+    EXPECT_FALSE(parse_if_match(many + "\"1\""));
 }
 
 TEST(EntityTags, CompareStronglyForIfMatchAndWeaklyForIfNoneMatch) {
-    const auto tags = *parse_entity_tags("W/\"5\", \"6\"");
-    EXPECT_FALSE(tags.matches_strongly(5));
-    EXPECT_TRUE(tags.matches_strongly(6));
-    EXPECT_TRUE(tags.matches_weakly(5));
-    EXPECT_FALSE(tags.matches_weakly(7));
+    EXPECT_EQ(*parse_if_match("W/\"5\", \"6\""), (Precondition{Kind::matches, {6}}));
+    EXPECT_EQ(*parse_if_none_match("W/\"5\", \"6\""), (Precondition{Kind::none_matches, {5, 6}}));
 }
 
 TEST(EntityTags, OfSomebodyElseMatchNothing) {
-    const auto tags = *parse_entity_tags("\"abc\", \"007\"");
-    EXPECT_FALSE(tags.matches_weakly(7));
-    EXPECT_FALSE(tags.matches_strongly(0x0abc));
+    EXPECT_EQ(*parse_if_match("\"abc\", \"007\""), (Precondition{Kind::matches, {}}));
+    EXPECT_EQ(*parse_if_none_match("\"abc\", \"007\""), (Precondition{Kind::none_matches, {}}));
 }
 
 TEST(Precondition, IsMadeOfTheConditionalFields) {

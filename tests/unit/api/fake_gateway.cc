@@ -156,8 +156,8 @@ void FakeGateway::hand_over(core::HandOverWish wish, std::chrono::milliseconds,
 }
 
 statemachine::Ptr<statemachine::AccessState> FakeGateway::access() const {
-    const std::lock_guard lock(mutex_);
-    return is_closed ? statemachine::closed_access_state() : machine_.access();
+    const std::lock_guard lock(access_mutex_);
+    return is_closed ? statemachine::closed_access_state() : access_;
 }
 
 void FakeGateway::begin_upgrade() {
@@ -275,6 +275,10 @@ statemachine::Applied FakeGateway::execute(const Entry& entry) {
     const auto access_state = machine_.access();
     auto applied = machine_.apply(slot, entry);
     if (machine_.access() != access_state) {
+        {
+            const std::lock_guard lock(access_mutex_);
+            access_ = machine_.access();
+        }
         for (auto& [id, sink] : sinks_) sink(std::make_shared<Changes::element_type>());
     }
     level_ = machine_.globals().level;

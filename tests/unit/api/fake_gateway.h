@@ -50,6 +50,9 @@ public:
     statemachine::FormatLevel level() const override { return level_; }
     std::uint16_t leader() const override { return status_.leader_id; }
     core::HistoryId history_id() const override { return history; }
+    core::HistoryId fingerprint() const override { return history; }
+    statemachine::Ptr<core::Endpoints> endpoints() const override { return advertised; }
+    bool is_cut_off() const override { return cut_off; }
     statemachine::TimeMs time() const override { return now; }
     Schemas schemas() const override;
     statemachine::Ptr<statemachine::AccessState> access() const override;
@@ -74,6 +77,8 @@ public:
     // Told of everything that was executed.
     std::function<void(const Entry&, const statemachine::Applied&)> on_applied{};
     core::HistoryId history = 0xc1a2b3c4;
+    statemachine::Ptr<core::Endpoints> advertised{};
+    std::atomic<bool> cut_off{};
     bool lags{};         // In what it knows of schemas, until a read is confirmed.
     Schemas behind{};    // Those that it knows then.
     bool spares_room{};  // As if a member had no room for a larger state.
@@ -109,6 +114,9 @@ private:
     mutable std::mutex mutex_{};
     statemachine::Machine machine_;
     std::atomic<statemachine::FormatLevel> level_ = statemachine::first_level;
+    // As in a member, access() does not wait for a read, so its callers may hold their own locks.
+    mutable std::mutex access_mutex_{};
+    statemachine::Ptr<statemachine::AccessState> access_ = machine_.access();
     std::uint64_t number_{};
     struct Waiter {
         std::function<void(core::SubmitResult)> done{};

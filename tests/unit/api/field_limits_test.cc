@@ -18,19 +18,12 @@ TEST(FieldLimits, HoldMetadataTo4096Bytes) {
     EXPECT_EQ(desk.put("/v1/locks/b?ttl=1m", body(4'097))->status(), 400U);
 }
 
-TEST(FieldLimits, HoldTheLimitOfALockTo4096) {
-    testing::Desk desk;
-
-    EXPECT_EQ(desk.put("/v1/locks/a?ttl=1m", R"({"limit":1})")->status(), 201U);
-    EXPECT_EQ(desk.put("/v1/locks/b?ttl=1m", R"({"limit":4096})")->status(), 201U);
-    EXPECT_EQ(desk.put("/v1/locks/c?ttl=1m", R"({"limit":0})")->status(), 400U);
-    EXPECT_EQ(desk.put("/v1/locks/c?ttl=1m", R"({"limit":4097})")->status(), 400U);
-}
-
-TEST(FieldLimits, HoldTheLimitOfALockTo12288FromLevel8) {
+TEST(FieldLimits, HoldTheLimitOfALockTo12288) {
     testing::Desk desk;
     desk.gateway.raise_level();
 
+    EXPECT_EQ(desk.put("/v1/locks/c?ttl=1m", R"({"limit":0})")->status(), 400U);
+    EXPECT_EQ(desk.put("/v1/locks/c?ttl=1m", R"({"limit":1})")->status(), 201U);
     EXPECT_EQ(desk.put("/v1/locks/a?ttl=1m", R"({"limit":12288})")->status(), 201U);
     EXPECT_EQ(desk.put("/v1/locks/b?ttl=1m", R"({"limit":12289})")->status(), 400U);
 }

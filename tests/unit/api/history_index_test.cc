@@ -1,4 +1,4 @@
-#include "api/watch/history_index.h"
+#include "api/watch/resumption.h"
 
 #include <gtest/gtest.h>
 
@@ -63,6 +63,66 @@ TEST(HistoryIndex, SkipsNoMatchingEventWhileTheHistoryAdvances) {
         EXPECT_LE(skipped, wanted.empty() ? history.state.applied() : wanted.front()->revision - 1);
     }
     EXPECT_GT(skips, 50);
+}
+
+// Its history keeps the changes of quiet prefixes below the floor.
+struct IndexedRetainedHistory : IndexedHistory {
+    IndexedRetainedHistory() {
+        state = {
+            {.history_changes = 500, .history_bytes = 1 << 17, .retained_history_bytes = 1 << 21},
+            8,
+            {{.id = 1}}};
+        run(statemachine::RaiseLevel{.level = statemachine::newest_level,
+                                     .epoch = state.globals().epochs.back().number});
+    }
+    // Returns the matching events, and counts the changes that a watch has to look at.
+    std::size_t resume(const core::WatchFilter& filter, statemachine::Revision after) {
+        std::size_t events = 0;
+        for (looked_at = 0; after < state.applied();) {
+            const auto changes = state.history(index.skip(state, filter, after), 256);
+            events += select(filter, changes).size();
+            looked_at += changes.size();
+            after = changes.empty() ? state.applied() : changes.back()->revision;
+        }
+        return events;
+    }
+    std::size_t looked_at = 0;
+};
+
+TEST(HistoryIndex, SkipsTheRetainedChangesOfOtherPrefixes) {
+    IndexedRetainedHistory history;
+    const core::WatchFilter quiet{.prefixes = {"quiet/"}};
+    for (std::size_t round = 1; round <= 6; ++round) {
+        history.put("quiet/a");
+        for (int i = 0; i < 5'000; ++i) history.put("hot/" + std::to_string(i % 100));
+        history.resume(quiet, 1);  // The first watch builds the index.
+
+        EXPECT_EQ(history.resume(quiet, 1), round);
+        EXPECT_LE(history.looked_at, 256 * (round + 2));
+    }
+    EXPECT_GT(history.state.history(1, 10'000).size(), 3'000U);
+}
+
+TEST(HistoryIndex, DoesNotSkipAGapThatTheFilterMatches) {
+    IndexedRetainedHistory history;
+    history.put("early");
+    for (int i = 0; i < 1'000; ++i) history.put("hot");
+    history.put("early");
+    history.run(statemachine::ErasePast{.key = "early"});
+    const core::WatchFilter early{.keys = {"early"}};
+    ASSERT_GT(early.history_floor(history.state), 1U);
+
+    EXPECT_EQ(history.index.skip(history.state, early, 1), 1U);
+}
+
+TEST(HistoryIndex, SkipsTransactionsOfOtherPrefixesUpToTheLatest) {
+    IndexedHistory history;
+    statemachine::Transact two;
+    for (const char* key : {"a", "b"})
+        two.then.emplace_back(statemachine::PutOperation{.key = key});
+    for (int i = 0; i < 384; ++i) history.run(two);
+
+    EXPECT_EQ(history.index.skip(history.state, {.prefixes = {"quiet/"}}, 0), 384U);
 }
 
 }  // namespace

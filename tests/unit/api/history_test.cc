@@ -383,7 +383,7 @@ TEST(RollBackResource, RefusesWhatIsNotFit) {
     EXPECT_EQ(forgotten->code(), "compacted");
     EXPECT_EQ(forgotten->json()["oldest_revision"], 2);
     for (const auto* target : {"/v1/rollback", "/v1/rollback?dry_run"}) {
-        EXPECT_EQ(desk.post(target, R"({"prefix":"","to_revision":2})")->code(),
+        EXPECT_EQ(desk.post(target, R"({"all":true,"to_revision":2})")->code(),
                   "rollback-too-large");
     }
     EXPECT_EQ(desk.get("/v1/config/a")->field("ETag"), "\"3\"");

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <chrono>
+#include <ctime>
 #include <string>
 #include <vector>
 
@@ -267,7 +268,7 @@ TEST(JsonSchema, IsNotBroughtDownByWhatIsMeantTo) {
     EXPECT_THAT(schema_refusal(nested(100, R"({"not":)", "}", "{}")), HasSubstr("levels"));
     EXPECT_THAT(judged("{}", nested(500, "[", "]", "")).at(0).text, HasSubstr("64 levels"));
     EXPECT_THAT(judged("{}", nested(100'000, "[", "]", "")).at(0).text,
-                HasSubstr("not valid JSON"));
+                HasSubstr("512 levels"));
 
     // Twice as much with each level.
     const std::string doubling = R"({"allOf":[{"items":{"$ref":"#"}},{"items":{"$ref":"#"}}]})";
@@ -316,14 +317,19 @@ std::string list_of(const std::string& item, std::size_t count) {
 }
 
 TEST(JsonSchema, ReadsAValueInTheTimeThatItsLengthAllows) {
-    const auto began = std::chrono::steady_clock::now();
+    const auto processor_time = [](const std::string& value, int repetitions) {
+        const std::clock_t began = std::clock();
+        while (repetitions-- > 0) EXPECT_THAT(judged("{}", value), IsEmpty());
+        return std::clock() - began;
+    };
 
-    EXPECT_THAT(judged("{}", list_of("{}", 300'000)), IsEmpty());
-    EXPECT_THAT(judged("{}", list_of("[[]]", 200'000)), IsEmpty());
+    // Both sides read as many bytes. A quadratic reader would need 100 times as long on the left.
+    for (const char* item : {"{}", "[[]]"}) {
+        EXPECT_LT(processor_time(list_of(item, 200'000), 1),
+                  10 * processor_time(list_of(item, 2'000), 100));
+    }
     EXPECT_THAT(judged("{}", nested(64, R"({"a":)", "}", "1")), IsEmpty());
     EXPECT_THAT(judged("{}", nested(65, "[", "]", "1")), SizeIs(1));
-
-    EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(5));
 }
 
 TEST(JsonSchema, CountsTheStepsOfAPatternThatAreTakenAndNotAllThatItHas) {
@@ -401,7 +407,10 @@ TEST(JsonSchema, IsRefusedWhenItComesToTooMuch) {
 TEST(JsonSchema, RefusesAValueThatReadersTakeDifferently) {
     EXPECT_THAT(judged(R"({"properties":{"a":{"type":"integer"}}})", R"({"a":"x","a":1})"),
                 ElementsAre(Reason{"", "contains an object with a duplicate property"}));
-    EXPECT_THAT(judged("{}", "nonsense"), ElementsAre(Reason{"", "is not valid JSON"}));
+    EXPECT_THAT(
+        judged("{}", "nonsense"),
+        ElementsAre(Reason{
+            "", "is not valid JSON at line 1, column 1: a JSON string needs double quotes"}));
 }
 
 // It is JSON all the same, and no reader has a value for it.

@@ -58,8 +58,8 @@ TEST(JsonObject, RefusesDeepNesting) {
         return "{\"a\":" + std::string(levels, '[') + std::string(levels, ']') + "}";
     };
     EXPECT_EQ(json_refusal(nested(31)), "");
-    EXPECT_EQ(json_refusal(nested(32)), "is nested too deeply");
-    EXPECT_EQ(json_refusal(nested(200'000)), "is nested too deeply");
+    EXPECT_EQ(json_refusal(nested(32)), "is nested too deeply: the limit is 32 levels");
+    EXPECT_EQ(json_refusal(nested(200'000)), "is nested too deeply: the limit is 32 levels");
 }
 
 TEST(JsonObject, RefusesWhatIsNotOneObjectInUtf8) {
@@ -100,10 +100,19 @@ TEST(JsonObject, RefusesWhatIsNotOneObjectInUtf8) {
     EXPECT_EQ(json_refusal("{\"a\":\"\xff\"}"), "is not valid UTF-8");
 }
 
+TEST(JsonValue, IsRefusedWithTheLineAndColumnOrTheLimit) {
+    const auto why = [](const std::string& text) { return check_json(text).value_or(Unfit{}).why; };
+    EXPECT_EQ(why("{\n \"ä\": 1,}"), "is not valid JSON at line 2, column 9");
+    EXPECT_EQ(why("[\n\"\xff\"]"), "is not valid JSON at line 2, column 2: the text is not UTF-8");
+    EXPECT_EQ(why("\xEF\xBB\xBF{}"), "is not valid JSON at line 1, column 1: remove the byte-order mark");
+    EXPECT_EQ(why(std::string(512, '[') + std::string(512, ']')), "");
+    EXPECT_EQ(why(std::string(513, '[') + std::string(513, ']')), "is nested too deeply: the limit is 512 levels");
+}
+
 TEST(JsonObject, ReportsValidJsonOfAnotherTypeAsSuch) {
     EXPECT_EQ(json_refusal(" [1, 2]"), "must be a JSON object, not an array");
     EXPECT_EQ(json_refusal("17"), "must be a JSON object");
-    EXPECT_EQ(json_refusal("[1,"), "is not valid JSON at byte 0");
+    EXPECT_EQ(json_refusal("[1,"), "is not valid JSON at line 1, column 1");
     EXPECT_EQ(parse_json_array("{}", 2).error().why, "must be a JSON array");
 }
 

@@ -6,7 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/hmac.h>
 
-#include "api/signin/issuer_document.h"
+#include "api/signin/issuer.h"
 #include "api/signin/key_set.h"
 #include "base/base64.h"
 #include "tests/unit/api/jwt_signer.h"
@@ -40,13 +40,13 @@ protected:
     }
     void trust(const std::vector<Json>& keys, const Json& patch = Json::object(),
                const std::string& name = "ci") {
-        const auto issuer = parse_issuer(name, document(keys, patch).dump());
+        const auto issuer = signin::parse_issuer(name, document(keys, patch).dump());
         ASSERT_TRUE(issuer) << issuer.error().detail;
         state.issuers.set(name, std::make_shared<const statemachine::Issuer>(*issuer));
     }
     void use_rules(const std::vector<Json>& rules) { trust({signer.jwk()}, {{"rules", rules}}); }
     static std::string error_of(const Json& body) {
-        const auto issuer = parse_issuer("ci", body.dump());
+        const auto issuer = signin::parse_issuer("ci", body.dump());
         return issuer ? "" : issuer.error().detail;
     }
 
@@ -162,6 +162,7 @@ TEST_F(Jwts, CannotBringTheirOwnKeyOrExtensions) {
 
 TEST_F(Jwts, AreVerifiedAgainstABoundedNumberOfKeys) {
     std::vector<Json> keys;
+    keys.reserve(signin::signature_checks_max + 1);
     for (std::size_t i = 0; i < signin::signature_checks_max; ++i)
         keys.push_back(JwtSigner("P-256").jwk({{"kid", std::to_string(i)}}));
     keys.push_back(signer.jwk({{"kid", "last"}}));
@@ -177,6 +178,17 @@ TEST_F(Jwts, RevealNothingAboutTheIssuersWithoutAValidSignature) {
         EXPECT_EQ(check(other.sign("ES256", R"({"alg":"ES256"})", claims(patch))), unverified);
     for (const Json& issuer : {Json("https://ci/"), Json(), Json::array({"https://ci"})})
         EXPECT_EQ(check_claims({{"iss", issuer}}), unverified);
+}
+
+TEST_F(Jwts, LearnThatTheirIssuerDiffersIfARegisteredKeyHasSignedThem) {
+    trust({signer.jwk({{"kid", "1"}})}, {{"issuer", "https://ci/"}});
+    EXPECT_EQ(check(signed_by(signer, "ES256", {{"kid", "1"}})), Verdict(Fault::wrong_issuer));
+    EXPECT_EQ(check(signed_by(JwtSigner("P-256"), "ES256", {{"kid", "1"}})), unverified);
+}
+
+TEST_F(Jwts, DoNotMatchAStoredRuleThatAdmitsAWholePublicIssuer) {
+    trust({signer.jwk()}, {{"issuer", "https://gitlab.com"}});
+    EXPECT_EQ(check_claims({{"iss", "https://gitlab.com"}}), Verdict(Fault::no_rule));
 }
 
 TEST_F(Jwts, AreTriedWithEachIssuerOfTheSameName) {
@@ -299,19 +311,19 @@ TEST_F(IssuerDocuments, KeepOnlyWhatVerificationNeedsAndSurviveARoundTrip) {
            signer.jwk({{"crv", "secp256k1"}}), signer.jwk({{"key_ops", Json::array({"wrapKey"})}}),
            patched(key, {{"x5c", Json::array({"AAAA"})}, {"key_ops", Json::array({"verify"})}})});
     JsonWriter writer;
-    write_document(writer, *state.issuers.at("ci"));
+    signin::write_document(writer, *state.issuers.at("ci"));
     const std::string written = writer.take();
 
     EXPECT_EQ(Json::parse(written),
               document({key}, {{"name", "ci"}, {"token_ttl", "900s"}, {"revision", 0}}));
-    EXPECT_EQ(parse_issuer("ci", written).value(), *state.issuers.at("ci"));
+    EXPECT_EQ(signin::parse_issuer("ci", written).value(), *state.issuers.at("ci"));
 }
 
 TEST_F(IssuerDocuments, HaveTheSameRulesInAnyOrderOfTheirClaims) {
     const auto rules_of = [this](const std::string& patterns) {
         const std::string rest = document({signer.jwk()}, {{"rules", nullptr}}).dump().substr(1);
-        return parse_issuer("ci",
-                            R"({"rules":[{"identity":"a","claims":)" + patterns + "}]," + rest)
+        return signin::parse_issuer(
+                   "ci", R"({"rules":[{"identity":"a","claims":)" + patterns + "}]," + rest)
             .value()
             .rules;
     };
@@ -328,7 +340,7 @@ TEST_F(IssuerDocuments, RefuseSecretKeysWithoutShowingThem) {
     }
 }
 
-TEST_F(IssuerDocuments, RefuseWeakOrInvalidKeys) {
+TEST_F(IssuerDocuments, IgnoreWeakOrInvalidKeysIfAnotherIsUsable) {
     const auto rsa = [](std::size_t bytes, const char* exponent = "AQAB", char fill = '\xff') {
         return Json{{"kty", "RSA"}, {"n", base64url(std::string(bytes, fill))}, {"e", exponent}};
     };
@@ -338,10 +350,93 @@ TEST_F(IssuerDocuments, RefuseWeakOrInvalidKeys) {
           rsa(256, "AQAAAAAAAAAB"), rsa(256, "AQAB", '\xfe'), signer.jwk({{"alg", "ES384"}}),
           signer.jwk({{"kid", 1}}), signer.jwk({{"x", "!"}}), signer.jwk({{"y", "AA"}}),
           signer.jwk({{"y", signer.jwk().at("x")}}),
+          Json{{"kty", "RSA"}, {"x5c", Json::array({"AAAA"})}},
+          Json{{"kty", "RSA"}, {"use", "enc"}, {"alg", nullptr}}, Json::object(),
           Json{{"kty", "OKP"}, {"crv", "Ed25519"}, {"x", "AAAA"}}}) {
-        EXPECT_THAT(error_of(document({signer.jwk(), key})), ::testing::StartsWith("keys: key 2 "))
-            << key;
+        std::vector<std::string> ignored;
+        const auto issuer =
+            signin::parse_issuer("ci", document({signer.jwk(), key}).dump(), &ignored);
+        ASSERT_TRUE(issuer) << key;
+        EXPECT_EQ(issuer->keys, state.issuers.at("ci")->keys) << key;
+        EXPECT_THAT(ignored, ::testing::ElementsAre(::testing::StartsWith("key 2 "))) << key;
+        EXPECT_THAT(error_of(document({key})), ::testing::StartsWith("keys: ")) << key;
     }
+}
+
+class IssuerMistakes : public Jwts {
+protected:
+    IssuerMistakes() {
+        state.identities.set("app", std::make_shared<const statemachine::Identity>());
+    }
+
+    // Returns the field that is refused, or an empty text.
+    std::string refused(const Json& patch, const std::string& name = "new") const {
+        const auto issuer = signin::parse_issuer(name, document({signer.jwk()}, patch).dump());
+        const auto problem = signin::reject_mistaken_issuer(issuer.value(), state);
+        return problem ? problem->detail.substr(0, problem->detail.find(':')) : "";
+    }
+    static Json with_rule(const Json& only, const std::string& issuer = "https://ci") {
+        return {{"issuer", issuer}, {"rules", Json::array({only})}};
+    }
+};
+
+TEST_F(IssuerMistakes, IncludeRulesThatNameNoOwnerAtAPublicIssuer) {
+    const char* github = "https://token.actions.githubusercontent.com";
+    const char* gitlab = "https://gitlab.com";
+    const char* google = "https://accounts.google.com";
+    const std::vector<std::tuple<const char*, const char*, const char*, bool>> cases{
+        {github, "sub", "*", false},
+        {github, "ref", "refs/heads/main", false},
+        {github, "sub", "repo:*:ref:refs/heads/main", false},
+        {github, "sub", "repo:acme*", false},
+        {github, "sub", "environment:production", false},
+        {github, "repository", "*/shop", false},
+        {github, "repository_id", "12*", false},
+        {github, "job_workflow_ref", "acme/shared/*", false},
+        {github, "sub", "repo:acme/*", true},
+        {github, "repository", "acme/*", true},
+        {github, "/repository_id", "123", true},
+        {gitlab, "sub", "project_path:*", false},
+        {gitlab, "ref_protected", "true", false},
+        {gitlab, "sub", "project_path:acme/*", true},
+        {gitlab, "project_id", "4711", true},
+        {google, "email", "*@*", false},
+        {google, "email", "*@gmail.com", false},
+        {google, "email", "*@developer.gserviceaccount.com", false},
+        {google, "email", "*@acme.iam.gserviceaccount.com", true},
+        {google, "email", "*@acme.example", true},
+        {"https://ci", "sub", "*", true}};
+    for (const auto& [issuer, claim, pattern, is_valid] : cases) {
+        EXPECT_EQ(refused(with_rule(rule({{claim, pattern}}), issuer)), is_valid ? "" : "rules")
+            << issuer << ' ' << claim << '=' << pattern;
+    }
+    EXPECT_EQ(refused(with_rule(rule(Json::object(), "t-${ref}"), github)), "rules");
+    EXPECT_EQ(refused(with_rule(rule(Json::object(), "t-${repository_id}"), github)), "");
+}
+
+TEST_F(IssuerMistakes, IncludeSettingsThatCanNeverMatch) {
+    for (const char* issuer : {" https://ci", "\"https://ci\"", "https://gitlab.com/",
+                               "https://ci/.well-known/openid-configuration"})
+        EXPECT_EQ(refused({{"issuer", issuer}}), "issuer") << issuer;
+    for (const char* audience : {"gavel ", "'gavel'", R"(["gavel"])", "gavel,vault", "*"})
+        EXPECT_EQ(refused({{"audience", audience}}), "audience") << audience;
+    const std::vector<std::pair<const char*, const char*>> patterns{
+        {"iss", "https://other"}, {" sub", "x"},      {"sub", "x "},
+        {"sub", "'x'"},           {"sub", "=x"},      {"sub!", "x"},
+        {"ref", "main|dev"},      {"sub", "^job-.*$"}};
+    for (const auto& [claim, pattern] : patterns)
+        EXPECT_EQ(refused(with_rule(rule({{claim, pattern}}))), "rules") << claim << pattern;
+    EXPECT_EQ(refused({{"rules", Json::array()}}), "rules");
+    EXPECT_EQ(refused(with_rule(rule({{"sub", "x"}}, "missing"))), "rules");
+    EXPECT_EQ(refused(with_rule(rule({{"sub", "auth0|1"}, {"ref", "v1.*"}}))), "");
+}
+
+TEST_F(IssuerMistakes, IncludeAnIdentityWithoutFixedTextUnlessItIsStored) {
+    const Json any = with_rule(rule(Json::object(), "${sub}"));
+    EXPECT_EQ(refused(any, "ci"), "rules");
+    EXPECT_EQ(refused(with_rule(rule({{"sub", "job-*"}}, "${sub}"))), "");
+    trust({signer.jwk()}, any);
+    EXPECT_EQ(refused(any, "ci"), "");
 }
 
 TEST_F(IssuerDocuments, NameTheFieldThatIsInvalid) {
@@ -365,6 +460,11 @@ TEST_F(IssuerDocuments, NameTheFieldThatIsInvalid) {
         {"token_ttl", "25h"},
         {"name", "other"},
         {"jwks_uri", "unused"},
+        {"keys_url", "http://ci/keys"},
+        {"keys_url", "https://ann@ci/keys"},
+        {"keys_url", "https://ci/a b"},
+        {"keys_url", "https://"},
+        {"keys_ca", "text"},
         {"rules", std::vector(65, rule(any))},
         {"rules", one(rule(Json::object()))},
         {"rules", one(rule(many_claims))},

@@ -142,7 +142,7 @@ TEST_F(LockResource, RefusesWhatIsNotFit) {
     EXPECT_EQ(code("/v1/locks/a", R"({"session":"s0"})"), "malformed-body");
     EXPECT_EQ(code("/v1/locks/a", R"({"session":"s1","limits":2})"), "malformed-body");
     EXPECT_EQ(code("/v1/locks/a", R"({"session":"s1","limit":0})"), "malformed-body");
-    EXPECT_EQ(code("/v1/locks/a", R"({"session":"s1","limit":4097})"), "malformed-body");
+    EXPECT_EQ(code("/v1/locks/a", R"({"session":"s1","limit":12289})"), "malformed-body");
     EXPECT_EQ(code("/v1/locks/a", R"({"session":"s1","limit":"2"})"), "malformed-body");
     EXPECT_EQ(code("/v1/locks/a", R"({"session":"s1","limit":2,"mode":"exclusive"})"),
               "malformed-body");
@@ -166,7 +166,7 @@ TEST_F(LockResource, RefusesWhatIsNotFit) {
               "bad-parameter");
     EXPECT_EQ(desk.remove("/v1/locks/a?force=true")->code(), "bad-parameter");
     EXPECT_EQ(desk.remove("/v1/locks/a?force=true&reason=")->code(), "bad-parameter");
-    EXPECT_EQ(desk.remove("/v1/locks/a?force=true&reason=x")->code(), "not-holder");
+    EXPECT_EQ(desk.remove("/v1/locks/a?force=true&ask_first=false&reason=x")->code(), "not-holder");
     EXPECT_EQ(desk.remove("/v1/locks/a?session=x")->code(), "bad-parameter");
     EXPECT_EQ(desk.post("/v1/locks/a", "{}")->status(), 405U);
 }
@@ -339,13 +339,40 @@ TEST_F(LockResource, IsNoLongerHeldBySomebodyWhomARefusalIsKeptOf) {
 TEST_F(LockResource, IsTakenAwayByForceWithAWordOfWhoAndWhy) {
     desk.put("/v1/locks/a", s1);
 
-    const auto broken = desk.remove("/v1/locks/a?force=true&reason=it%20hangs&author=ada");
+    const auto broken =
+        desk.remove("/v1/locks/a?force=true&ask_first=false&reason=it%20hangs&author=ada");
 
     EXPECT_EQ(broken->json(), json::parse(R"({"released":true,"revision":4})"));
     EXPECT_EQ(desk.get("/v1/locks/a")->json()["last_release"],
               json::parse(R"({"session":"s1","token":3,"at":"2023-11-14T22:13:20.123Z",
                               "reason":"forced","author":"ada","comment":"it hangs"})"));
     EXPECT_EQ(desk.put("/v1/locks/a", s2)->json()["token"], 5);
+}
+
+TEST_F(LockResource, StaysWithItsHolderWhenItIsForcedWithoutAnOption) {
+    desk.gateway.raise_level();
+    desk.put("/v1/locks/a", s1);
+
+    EXPECT_EQ(desk.remove("/v1/locks/a?force=true&reason=hangs&author=ada")->status(), 202U);
+
+    EXPECT_EQ(desk.put("/v1/locks/a", s2)->code(), "lock-held");
+    const json asked = desk.get("/v1/sessions/s1")->json().at("asked_to_let_go");
+    EXPECT_EQ(asked.at("author"), "ada");
+    EXPECT_EQ(asked.at("reason"), "hangs");
+}
+
+TEST_F(LockResource, IsNotWaitedForByAClientThatCouldNotLearnItsSession) {
+    desk.gateway.raise_level();
+    const auto leave_after = [this](const std::string& target, const std::string& body,
+                                    Desk::Headers headers) {
+        desk.put(target, body, std::move(headers));
+        return std::get<statemachine::AcquireLock>(desk.gateway.submissions.back().command)
+            .leave_after;
+    };
+
+    EXPECT_EQ(leave_after("/v1/locks/a?wait=1m&ttl=1h", "", {}), 1);
+    EXPECT_EQ(leave_after("/v1/locks/b?wait=1m&ttl=1h", "", {{"idempotency-key", "k"}}), 10'000);
+    EXPECT_EQ(leave_after("/v1/locks/c?wait=1m", s1, {}), 0);
 }
 
 TEST_F(LockResource, TellsOfTheDelayAfterALapsedHolder) {
@@ -358,7 +385,7 @@ TEST_F(LockResource, TellsOfTheDelayAfterALapsedHolder) {
     EXPECT_EQ(desk.get("/v1/locks/a")->json()["delay"],
               json::parse(R"({"remaining":"7.5s","since":"2023-11-14T22:13:20.123Z",
                               "until":"2023-11-14T22:13:30.123Z"})"));
-    desk.remove("/v1/locks/a?force=true&reason=stuck");
+    desk.remove("/v1/locks/a?force=true&ask_first=false&reason=stuck");
     EXPECT_FALSE(desk.get("/v1/locks/a")->json().contains("delay"));
 }
 
@@ -411,7 +438,7 @@ TEST_F(SeveralLocksResource, AreWaitedForTogether) {
     EXPECT_EQ(desk.get("/v1/locks/a")->json()["held"], false);
     EXPECT_EQ(desk.waits.taken(), 1U);
     EXPECT_EQ(desk.put("/v1/locks/a", s2)->json()["detail"],
-              "no longer held, or reserved for an earlier waiter");
+              "no longer held, reserved for an earlier waiter, or paused after a restore");
 
     desk.remove("/v1/locks/b?session=s2");
 

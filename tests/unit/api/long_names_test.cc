@@ -17,17 +17,18 @@ struct NamedRequest {
 
 std::vector<NamedRequest> writes_of_key(const std::string& key) {
     return {{Method::put, "/v1/config/" + key, "1", "bad-name"},
+            {Method::put, "/v1/schemas/" + key + "/", "{}", "bad-name"},
             {Method::post, "/v1/transactions",
              R"({"then":[{"put":{"value":2,"key":")" + key + R"("}}]})", "malformed-body"},
             {Method::put, "/v1/quotas/" + key, R"({"keys":9})", "bad-name"},
-            {Method::put, "/v1/schemas/" + key, "{}", "bad-name"},
             {Method::remove, "/v1/history?key=" + key, "", "bad-parameter"},
-            {Method::post, "/v1/rollback", R"({"to_revision":0,"prefix":")" + key + R"(/"})",
+            {Method::post, "/v1/rollback", R"({"to_revision":0,"prefix":")" + key + R"("})",
              "malformed-body"},
+            {Method::put, "/v1/config/" + key, "3", "bad-name"},  // The rollback deleted the key.
             {Method::remove, "/v1/config/" + key + "?recursive=true", "", "bad-name"}};
 }
 
-TEST(LongKeyName, IsWrittenOnEveryRouteFromLevel8On) {
+TEST(LongKeyName, IsWrittenOnEveryRoute) {
     testing::Desk desk;
     desk.gateway.raise_level();
     for (const auto& request : writes_of_key(std::string(2'047, 'k')))
@@ -35,18 +36,6 @@ TEST(LongKeyName, IsWrittenOnEveryRouteFromLevel8On) {
             << request.target.substr(0, 20);
     for (const auto& request : writes_of_key(std::string(2'049, 'k')))
         EXPECT_EQ(desk.ask(request.method, request.target, request.body)->code(), request.code);
-}
-
-TEST(LongKeyName, GetsTheErrorOfEarlierVersionsBelowLevel8) {
-    testing::Desk desk;
-    desk.gateway.run(statemachine::RaiseLevel{statemachine::files_level, 1});
-    desk.gateway.refuses_what_the_level_lacks = true;
-    const std::string key(401, 'k');
-
-    for (const auto& request : writes_of_key(key))
-        EXPECT_EQ(desk.ask(request.method, request.target, request.body)->code(), request.code)
-            << request.target.substr(0, 20);
-    EXPECT_EQ(desk.get("/v1/config/" + key)->code(), "key-not-found");
 }
 
 TEST(LongKeyName, IsReadListedAndWatched) {

@@ -10,7 +10,7 @@ namespace gavel::api {
 namespace {
 
 std::string decoded(std::string_view text) {
-    const auto name = decode_key_name(text);
+    const auto name = decode_name(text, check_key_name);
     return name ? *name : "refused: " + name.error().why;
 }
 
@@ -44,18 +44,18 @@ TEST(Name, OfAKeyHasAtMost2048Bytes) {
 }
 
 TEST(Name, OfALockHasAtMost400Bytes) {
-    EXPECT_TRUE(decode_lock_name(std::string(400, 'a')).has_value());
-    EXPECT_TRUE(decode_lock_name(std::string(401, 'a')).has_error());
+    EXPECT_TRUE(decode_name(std::string(400, 'a'), check_lock_name).has_value());
+    EXPECT_TRUE(decode_name(std::string(401, 'a'), check_lock_name).has_error());
     EXPECT_FALSE(check_lock_prefix(std::string(400, 'a')));
     EXPECT_TRUE(check_lock_prefix(std::string(401, 'a')));
 }
 
 TEST(Prefix, MayBeEmptyOrEndAnywhere) {
     for (const auto* none : {"a//", "a%2F%2Fb", "/a", "../a", "a/./b", ""}) {
-        EXPECT_TRUE(decode_key_prefix(none).has_error()) << none;
+        EXPECT_TRUE(decode_name(none, check_prefix_in_path).has_error()) << none;
     }
     for (const auto* some : {"a", "a/", "a/b", "a/.", "..", "a%2Fb"}) {
-        EXPECT_FALSE(decode_key_prefix(some).has_error()) << some;
+        EXPECT_FALSE(decode_name(some, check_prefix_in_path).has_error()) << some;
     }
     EXPECT_FALSE(check_key_prefix(""));
     EXPECT_FALSE(check_key_prefix("app/"));

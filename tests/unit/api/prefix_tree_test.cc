@@ -1,4 +1,4 @@
-#include "api/watch/prefix_tree.h"
+#include "api/watch/selections.h"
 
 #include <gtest/gtest.h>
 

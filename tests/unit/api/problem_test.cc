@@ -1,4 +1,5 @@
 #include "api/problem.h"
+#include "tests/unit/api/contract.h"
 
 #include <gtest/gtest.h>
 
@@ -17,9 +18,9 @@ TEST(Problem, IsWrittenAsRfc9457Says) {
     const auto response = to_response(
         {ProblemCode::no_leader, "a \"quoted\" detail", ",\"revision\":7", "X: y\r\n"}, "r1");
     EXPECT_EQ(response.status, 503U);
-    EXPECT_EQ(response.field("Content-Type"), "application/problem+json");
-    EXPECT_EQ(response.field("Retry-After"), "1");
-    EXPECT_EQ(response.field("X"), "y");
+    EXPECT_EQ(testing::field_of(response, "Content-Type"), "application/problem+json");
+    EXPECT_EQ(testing::field_of(response, "Retry-After"), "1");
+    EXPECT_EQ(testing::field_of(response, "X"), "y");
     EXPECT_EQ(json::parse(response.body), (json{{"type", "urn:gavel:problem:no-leader"},
                                                 {"title", "No leader"},
                                                 {"status", 503},
@@ -28,14 +29,6 @@ TEST(Problem, IsWrittenAsRfc9457Says) {
                                                 {"retryable", true},
                                                 {"request_id", "r1"},
                                                 {"revision", 7}}));
-}
-
-TEST(Problem, HasASlugOfItsOwnForEachCode) {
-    std::set<std::string_view> slugs;
-    for (const auto& kind : problem_kinds()) {
-        EXPECT_TRUE(slugs.insert(kind.slug).second) << kind.slug;
-        EXPECT_NE(reason_phrase(kind.status), "Unknown") << kind.status;
-    }
 }
 
 TEST(Problem, TellsWhetherAnUnknownOutcomeMayBeRepeated) {
@@ -128,8 +121,6 @@ TEST(Problem, NamesTheHolder) {
 TEST(ReasonPhrase, IsKnownOfEveryStatusThatIsSent) {
     for (const unsigned status : {200U, 201U, 202U, 204U, 304U})
         EXPECT_NE(reason_phrase(status), "Unknown") << status;
-    for (const auto& kind : problem_kinds())
-        EXPECT_NE(reason_phrase(kind.status), "Unknown") << kind.status;
 }
 
 }  // namespace

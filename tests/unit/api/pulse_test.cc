@@ -20,7 +20,7 @@ std::string sent_within(Desk& desk, testing::FakeCall& pulse, int samples) {
 }
 
 bool reports_a_change(Desk& desk, testing::FakeCall& pulse) {
-    return sent_within(desk, pulse, 1).find("event: changed") != std::string::npos;
+    return sent_within(desk, pulse, 1).contains("event: changed");
 }
 
 TEST(PulseStream, ReportsMatchingChangesOncePerSampleAndNoOthers) {

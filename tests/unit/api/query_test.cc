@@ -1,4 +1,5 @@
 #include "api/query.h"
+#include "api/request_input.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -24,6 +25,10 @@ TEST(Parameters, AreDecoded) {
     EXPECT_THAT(parameters->all("many"), ElementsAre("1", "2"));
 }
 
+TEST(Parameters, HaveASpaceForAPlusSign) {
+    EXPECT_EQ(*parse_parameters("a=team+a%2Bb")->find("a"), "team a+b");
+}
+
 TEST(Parameters, AreRefusedWhenUnknownRepeatedOrBadlyEncoded) {
     EXPECT_EQ(parse_parameters("c=1").error().code, ProblemCode::unknown_parameter);
     EXPECT_EQ(parse_parameters("A=1").error().code, ProblemCode::unknown_parameter);
@@ -35,28 +40,47 @@ TEST(Parameters, AreRefusedWhenUnknownRepeatedOrBadlyEncoded) {
     EXPECT_EQ(parse_parameters(many).error().code, ProblemCode::bad_parameter);
 }
 
+// Reads the parameter "a" with a method of RequestReader.
+template <class Method, class... Bounds>
+auto read_parameter(std::string_view query, Method method, Bounds... bounds) {
+    const Parameters parameters = *parse_parameters(query);
+    RequestReader request(parameters);
+    return request.result((request.*method)("a", bounds...));
+}
+
 TEST(Parameters, HaveTypes) {
-    EXPECT_EQ(*parse_parameters("a=17")->number("a"), 17U);
-    EXPECT_EQ(*parse_parameters("")->number("a"), std::nullopt);
-    EXPECT_FALSE(parse_parameters("a=-1")->number("a"));
-    EXPECT_FALSE(parse_parameters("a=")->number("a"));
-    EXPECT_EQ(*parse_parameters("a=2s")->duration("a", milliseconds(2'000)), milliseconds(2'000));
-    EXPECT_FALSE(parse_parameters("a=2001ms")->duration("a", milliseconds(2'000)));
-    EXPECT_FALSE(parse_parameters("a=2")->duration("a", milliseconds(2'000)));
-    EXPECT_TRUE(*parse_parameters("a=true")->flag("a"));
-    EXPECT_TRUE(*parse_parameters("a")->flag("a"));
-    EXPECT_FALSE(*parse_parameters("a=false")->flag("a"));
-    EXPECT_FALSE(*parse_parameters("")->flag("a"));
-    EXPECT_FALSE(parse_parameters("a=yes")->flag("a"));
+    const auto number = [](const char* query) {
+        return read_parameter(query, &RequestReader::number);
+    };
+    const auto duration = [](const char* query) {
+        return read_parameter(query, &RequestReader::duration, milliseconds(0),
+                              milliseconds(2'000));
+    };
+    const auto flag = [](const char* query) { return read_parameter(query, &RequestReader::flag); };
+    EXPECT_EQ(*number("a=17"), 17U);
+    EXPECT_EQ(*number(""), std::nullopt);
+    EXPECT_FALSE(number("a=-1"));
+    EXPECT_FALSE(number("a="));
+    EXPECT_EQ(*duration("a=2s"), milliseconds(2'000));
+    EXPECT_FALSE(duration("a=2001ms"));
+    EXPECT_FALSE(duration("a=2"));
+    EXPECT_TRUE(*flag("a=true"));
+    EXPECT_TRUE(*flag("a"));
+    EXPECT_TRUE(*flag("a="));
+    EXPECT_FALSE(*flag("a=false"));
+    EXPECT_FALSE(*flag(""));
+    EXPECT_FALSE(flag("a=yes"));
 }
 
 TEST(Parameters, GivePermissionOnlyInWords) {
-    EXPECT_TRUE(*parse_parameters("a=true")->permission("a"));
-    EXPECT_TRUE(*parse_parameters("a")->permission("a"));
-    EXPECT_FALSE(*parse_parameters("a=false")->permission("a"));
-    EXPECT_FALSE(*parse_parameters("")->permission("a"));
-    EXPECT_FALSE(parse_parameters("a=")->permission("a"));
-    EXPECT_TRUE(*parse_parameters("a=")->flag("a"));
+    const auto permission = [](const char* query) {
+        return read_parameter(query, &RequestReader::permission);
+    };
+    EXPECT_TRUE(*permission("a=true"));
+    EXPECT_TRUE(*permission("a"));
+    EXPECT_FALSE(*permission("a=false"));
+    EXPECT_FALSE(*permission(""));
+    EXPECT_FALSE(permission("a="));
 }
 
 TEST(Parameters, ThatAreUnknownAreNamedInWholeCharacters) {

@@ -37,7 +37,7 @@ Parsed parse(std::string_view text, std::size_t step = 100'000, std::size_t head
     return parsed;
 }
 
-std::optional<ProblemCode> parser_refusal(std::string_view text) {
+std::optional<ProblemKind> parser_refusal(std::string_view text) {
     const auto parsed = parse(text);
     return parsed.problem ? std::optional(parsed.problem->code) : std::nullopt;
 }

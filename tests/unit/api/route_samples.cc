@@ -11,7 +11,7 @@ namespace {
 
 std::string body_for(const Route& route, std::string_view path) {
     // The first that the path begins with.
-    constexpr std::array<std::pair<std::string_view, const char*>, 11> bodies{
+    constexpr std::array<std::pair<std::string_view, const char*>, 13> bodies{
         {{"/v1/locks/", R"({"session":"s1"})"},
          {"/v1/locks", R"({"session":"s1","locks":[{"name":"a"}]})"},
          {"/v1/transactions", R"({"then":[{"put":{"key":"a","value":1}}]})"},
@@ -22,11 +22,13 @@ std::string body_for(const Route& route, std::string_view path) {
          {"/v1/members", R"({"name":"n3","peer_address":"db3:7500"})"},
          {"/v1/access/tokens", R"({"identity":"s1"})"},
          {"/v1/access/invitations", R"({"name":"n3"})"},
+         {"/v1/access/policies", R"({"rules":[{"members":"read"}]})"},
+         {"/v1/access/identities", R"({"certificates":["cn:s1"]})"},
          {"/v1/access", "{}"}}};
     if (!route.takes_body) return {};
     if (path == "/v1/members" && route.method == Method::put) return R"({"voters":[1]})";
     if (path == "/v1/access/sign-in") return sign_in_body("s1");
-    if (path.starts_with("/v1/access/issuers")) return issuer_body("s1");
+    if (path.starts_with("/v1/access/issuers")) return issuer_body("s-${sub}");
     for (const auto& [beginning, body] : bodies) {
         if (path.starts_with(beginning)) return body;
     }

@@ -156,10 +156,6 @@ TEST(Router, AnswersARepeatThoughWhatItReplacedIsGoneSince) {
          {Case{"/v1/schemas/a/", "{}", "1"}, Case{"/v1/schemas/a/?force=true", "{}", "2"},
           Case{"/v1/quotas/a/", quota, "3"}}) {
         const Desk::Headers terms{{"if-match", "*"}, {"idempotency-key", key}};
-        const auto seen = desk.gateway.applied();
-        const auto refused = desk.put(target, body, terms);
-        EXPECT_EQ(refused->code(), "precondition-failed") << target;
-        EXPECT_EQ(refused->answer->applied, seen) << "what it rests on";
         desk.put(target, body);
         const auto first = desk.put(target, body, terms);
         ASSERT_EQ(first->status(), 200U) << target;
@@ -174,6 +170,16 @@ TEST(Router, AnswersARepeatThoughWhatItReplacedIsGoneSince) {
     }
     const Desk::Headers unfit{{"if-match", "*"}, {"idempotency-key", std::string(256, 'k')}};
     EXPECT_EQ(desk.put("/v1/quotas/a/", quota, unfit)->code(), "bad-header");
+}
+
+TEST(Router, RefusesAMalformedIdempotencyKeyBeforeItReadsTheState) {
+    Desk desk;
+    desk.gateway.raise_level();
+    desk.transport.is_socket_operator = true;
+    desk.change_access(statemachine::EnableAccess{});
+    const std::string missing = "/v1/access/policies/a?now=true", body = R"({"operator":false})";
+    EXPECT_EQ(desk.put(missing, body, {{"idempotency-key", "k"}})->status(), 404U);
+    EXPECT_EQ(desk.put(missing, body, {{"idempotency-key", "a b"}})->code(), "bad-header");
 }
 
 TEST(Router, TakesACursorOnlyWhereItWasGivenOut) {
@@ -205,11 +211,12 @@ TEST(Router, SaysThatABodyIsMissing) {
     for (const auto& call :
          {desk.put("/v1/locks/a"), desk.post("/v1/locks"), desk.post("/v1/transactions"),
           desk.post("/v1/rollback"), desk.put("/v1/quotas"), desk.put("/v1/schemas/a"),
-          desk.post("/v1/members"), desk.put("/v1/members"),
-          desk.put("/v1/config/a", "", {{"content-type", "application/json"}})}) {
+          desk.post("/v1/members"), desk.put("/v1/members")}) {
         EXPECT_NE(std::string(call->json()["detail"]).find("is missing"), std::string::npos)
             << call->json();
     }
+    EXPECT_EQ(desk.put("/v1/config/a", "", {{"content-type", "application/json"}})->code(),
+              "value-not-json");
 }
 
 TEST(Router, RefusesABodyThatIsEncoded) {
@@ -330,10 +337,20 @@ void see_sessions_and_locks(Rounds& rounds) {
     desk.gateway.raise_level();
     rounds.see(desk, M::put, "/v1/locks/d", two);
     rounds.see(desk, M::remove, "/v1/locks/d?force=true&ask_first=true&reason=x");
+    rounds.see(desk, M::remove, "/v1/sessions/s2?force=true");
     rounds.see(desk, M::post, "/v1/sessions/s2/end");
     rounds.see(desk, M::post, "/v1/sessions/s2/end");
     rounds.see_failures(desk, M::post, "/v1/sessions/s1/end");
     rounds.see_keys(M::post, "/v1/sessions/s1/end");
+    Desk shared;
+    shared.change_access(statemachine::EnableAccess{});
+    shared.gateway.raise_level();
+    const auto owner = shared.enrol("owner", {.is_operator = true});
+    const auto admin = shared.enrol("admin", {.is_operator = true});
+    const std::string foreign =
+        shared.put("/v1/locks/a?ttl=10s", "", {owner})->json().at("session");
+    rounds.see(shared, M::post, "/v1/sessions/" + foreign + "/end", "", {admin});
+    rounds.see(shared, M::remove, "/v1/lock-pause", "", {admin});
 
     rounds.see_failures(desk, M::post, "/v1/sessions");
     rounds.see_failures(desk, M::get, "/v1/sessions");
@@ -461,13 +478,14 @@ void see_history(Rounds& rounds) {
     rounds.see(desk, M::post, "/v1/rollback?dry_run", a);
     rounds.see(desk, M::post, "/v1/rollback", a, {{"content-encoding", "gzip"}});
     rounds.see(desk, M::post, "/v1/rollback", R"({"key":"b","to_revision":2})");
-    rounds.see(desk, M::post, "/v1/rollback?dry_run", R"({"prefix":"","to_revision":0})");
+    rounds.see(desk, M::post, "/v1/rollback?dry_run", R"({"all":true,"to_revision":0})");
     rounds.see_failures(desk, M::post, "/v1/rollback", a);
     rounds.see_keys(M::post, "/v1/rollback", a);
     Desk newest;
     newest.gateway.raise_level();
     newest.put("/v1/config/a", "1");
     rounds.see(newest, M::post, "/v1/rollback", R"({"key":"a","to_revision":0,"if_as_at":0})");
+    rounds.see(newest, M::post, "/v1/rollback", R"({"key":"never","to_revision":0})");
     // Nothing may come back where there is no room.
     const auto gone = desk.put("/v1/config/b", "1")->json().at("revision").get<int>();
     desk.remove("/v1/config/b");
@@ -536,6 +554,7 @@ void see_operations(Rounds& rounds) {
         rounds.see(desk, Method::get, std::string(target) + "?nonsense=1");
     }
     rounds.see_failures(desk, Method::get, "/v1/backup");
+    rounds.see_failures(desk, Method::post, "/v1/backup/confirm");
     rounds.see_failures(desk, Method::get, "/v1/changes");
     rounds.see(desk, Method::get, "/page/none.js");
     desk.gateway.edit_status().ready = false;
@@ -599,7 +618,7 @@ void see_levels(Rounds& rounds) {
 
     const std::string moved = R"({"peer_address":"db2:7500"})";
     Desk desk({.request_timeout = {}}, {.idempotency_keys = 1});
-    rounds.see(desk, M::put, "/v1/members/2", moved);
+    rounds.see(desk, M::put, "/v1/members/2", R"({"peer_address":"127.0.0.1:7500"})");
     desk.gateway.raise_level();
     rounds.see_failures(desk, M::put, "/v1/members/2", moved);
     rounds.see(desk, M::put, "/v1/members/9", moved);
@@ -636,8 +655,8 @@ void see_access(Rounds& rounds) {
     using M = Method;
     const Desk::Headers gzip{{"content-encoding", "gzip"}}, key{{"idempotency-key", "k"}};
     for (const auto& route : routes()) {
-        const bool erases = route.template_text() == "/v1/history" && route.method == M::remove;
-        if (!erases && !route.template_text().starts_with("/v1/access")) continue;
+        const bool is_for_operators = route.right.kind == statemachine::Permission::Kind::operators;
+        if (!is_for_operators && !route.template_text().starts_with("/v1/access")) continue;
         const auto [target, body] = testing::sample_of(route);
         Desk desk({}, {.idempotency_bytes = 1, .idempotency_reserve_bytes = 0},
                   {testing::a_member(1)});
@@ -665,6 +684,8 @@ void see_access(Rounds& rounds) {
         used.transport.is_socket_operator = true;
         used.change_access(statemachine::EnableAccess{});
         used.put("/v1/config/other", "1", key);
+        used.put("/v1/config/a", "1");
+        rounds.see(used, M::remove, "/v1/history?key=a");
         rounds.see(used, route.method, target, body, key);
         rounds.see(used, M::put, "/v1/access/identities/x", R"({"policies":["x"]})");
         rounds.see(used, M::get, "/v1/access/can?identity=x&realm=locks&verb=read");
@@ -676,10 +697,35 @@ void see_access(Rounds& rounds) {
     full.put("/v1/config/other", "1", {{"idempotency-key", "another"}});
     rounds.see(full, M::post, "/v1/access/enable", "", key);
     full.change_access(statemachine::EnableAccess{});
+    rounds.see(full, M::put, "/v1/access/policies/p", "{}", {{"if-none-match", "*"}});
     rounds.see(full, M::put, "/v1/access/policies/p", "{}");
-    rounds.see(full, M::put, "/v1/access/identities/i", "{}");
+    rounds.see(full, M::get, "/v1/access/tokens?identity=i");
+    rounds.see(full, M::put, "/v1/access/identities/i", "{}", {{"if-none-match", "*"}});
     full.gateway.raise_level();
-    rounds.see(full, M::put, "/v1/access/issuers/i", testing::issuer_body("i"));
+    rounds.see(full, M::put, "/v1/access/issuers/i", testing::issuer_body("i-${sub}"));
+
+    statemachine::Member remote = testing::a_member(2);
+    remote.peer_address = "db2:7500";
+    Desk unprotected({}, {}, {testing::a_member(1), remote});
+    unprotected.transport.is_socket_operator = true;
+    rounds.see(unprotected, M::post, "/v1/access/enable");
+
+    Desk short_of_space({}, {}, {testing::a_member(1)});
+    short_of_space.transport.is_socket_operator = true;
+    short_of_space.gateway.raise_level();
+    short_of_space.change_access(statemachine::EnableAccess{});
+    short_of_space.gateway.spares_room = true;
+    auto policy = nlohmann::json::object();
+    auto issuer = nlohmann::json::parse(testing::issuer_body("anonymous"));
+    issuer["rules"].clear();
+    for (int i = 0; i < 64; ++i) {
+        const std::string name = std::string(400, 'n') + std::to_string(i) + '/';
+        policy["rules"].push_back({{"config", name}, {"allow", {"read"}}});
+        issuer["rules"].push_back({{"claims", {{"sub", name}}}, {"identity", "app"}});
+    }
+    short_of_space.put("/v1/access/identities/app", "{}", {{"if-none-match", "*"}});
+    rounds.see(short_of_space, M::put, "/v1/access/policies/p", policy.dump());
+    rounds.see(short_of_space, M::put, "/v1/access/issuers/i", issuer.dump());
 }
 
 void see_tokens_and_limits(Rounds& rounds) {
@@ -696,6 +742,8 @@ void see_tokens_and_limits(Rounds& rounds) {
     rounds.see(desk, M::post, "/v1/access/tokens", R"({"identity":"admin"})", {admin});
     for (const char* key : {"a", "b", "c"})
         rounds.see(desk, M::remove, "/v1/history?key=a", "", {admin, {"idempotency-key", key}});
+    desk.gateway.raise_level();
+    rounds.see(desk, M::remove, "/v1/lock-pause", "", {admin, {"idempotency-key", "d"}});
     desk.gateway.failure = core::Failure{core::Failure::Kind::timed_out};
     rounds.see(desk, M::post, "/v1/access/rotate", "", {admin});
 }
@@ -734,8 +782,10 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
                                                          {"If-Match", "x"},
                                                          {"If-None-Match", "x"},
                                                          {"Gavel-Lock", "x"},
+                                                         {"If-Locks-Held", "x"},
                                                          {"Gavel-Author", "\x01"},
                                                          {"Gavel-Reason", "\xff"},
+                                                         {"Keep-Type", "x"},
                                                          {"Gavel-Levels", "x"},
                                                          {"Last-Event-ID", "x"}};
     for (const auto& route : routes()) {
@@ -752,7 +802,8 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
         }
         Desk desk;
         const std::string path = route.template_text();
-        if (path.starts_with("/v1/access") || path == "/v1/history") desk.gateway.raise_level();
+        if (path.starts_with("/v1/access") || path == "/v1/history" || path == "/v1/lock-pause")
+            desk.gateway.raise_level();
         desk.transport.is_socket_operator = true;
         const auto [target, body] = testing::sample_of(route);
         for (const auto& [name, value] : wrong) {

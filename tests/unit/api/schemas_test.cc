@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "statemachine/rows/row_measure.h"
 #include "tests/unit/api/desk.h"
 
 namespace gavel::api {
@@ -492,7 +493,7 @@ TEST(ColdSchemas, RefuseNoTransactionAndLetOthersInWhileTheyAreCompiled) {
 class SchemaBookOf : public ::testing::Test {
 protected:
     static constexpr int count = 80;
-    static constexpr std::size_t bytes_max = 32 << 20;
+    static constexpr std::size_t bytes_max = SchemaBook::extra_bytes + (1 << 20);
 
     // Their revisions count up from `first`.
     static core::Gateway::Schemas schemas_at(const std::vector<std::string>& prefixes,
@@ -524,7 +525,7 @@ protected:
         Effort effort;
         return book->judge(schemas, key, "application/json", value, effort);
     }
-    std::optional<SchemaBook> book{bytes_max};
+    std::optional<SchemaBook> book{std::in_place};
 };
 
 TEST_F(SchemaBookOf, ManyForgetsWhatItReadWhenItIsTooMuch) {
@@ -532,7 +533,7 @@ TEST_F(SchemaBookOf, ManyForgetsWhatItReadWhenItIsTooMuch) {
          {R"({"type":"integer","description":")" + std::string(60'000, 'x') + "\"}",
           // Small, and large once it is read.
           of_long_patterns()}) {
-        book.emplace(bytes_max);
+        book.emplace();
         const auto schemas = schemas_of(text);
         for (int round = 0; round < 2; ++round) {
             for (int i = 1; i <= count; ++i) {
@@ -594,7 +595,7 @@ TEST_F(SchemaBookOf, ManyHasRoomForAllThatTheStateHoldsOfOrdinaryFields) {
 
         EXPECT_THAT(judge(schemas_of(text + "}}"), "k1/a", "{}").reasons, IsEmpty());
 
-        EXPECT_LT(book->kept_bytes() * statemachine::Limits{}.schemas, SchemaBook::kept_bytes_max)
+        EXPECT_LT(book->kept_bytes(), statemachine::compiled_bytes_per_schema_byte * text.size())
             << field;
     }
 }

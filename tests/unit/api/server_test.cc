@@ -232,7 +232,7 @@ TEST(Server, AcceptsARepeatedContentTypeOnlyAtConsulsPort) {
     gateway.raise_level();
     Server server(gateway, {});
     const auto own_port = server.listen({{"127.0.0.1", 0}});
-    const auto consul_port = server.listen_as_consul({{"127.0.0.1", 0}});
+    const auto consul_port = server.listen({{"127.0.0.1", 0}}, Server::Api::consul);
     ASSERT_TRUE(own_port && consul_port);
     server.start();
     const std::string fields =

@@ -60,12 +60,13 @@ TEST(RecentChanges, AreThoseThatMayBeReadAndNoRoutineOfLocks) {
     Desk desk;
     desk.gateway.put("app/a", "v");
     desk.put("/v1/locks/a?ttl=9s");
-    desk.remove("/v1/locks/a?force=true&reason=hangs");
+    desk.remove("/v1/locks/a?force=true&ask_first=false&reason=hangs");
     for (int i = 0; i < 600; ++i) desk.put("/v1/locks/" + std::to_string(i) + "?ttl=9s");
     desk.gateway.put("secret", "v");
     desk.change_access(statemachine::EnableAccess{});
-    const auto app = desk.enrol(
-        "app", {.rules = {{statemachine::Realm::config, "app/", statemachine::verb::read}}});
+    const auto app =
+        desk.enrol("app", {.rules = {{statemachine::Realm::config, "app/",
+                                      statemachine::verb::read | statemachine::verb::history}}});
 
     const json all = latest_events(desk);
 
@@ -109,7 +110,7 @@ TEST(RollBackIfAsAt, TakesNothingForGrantedThatIsForgotten) {
         {"prefix", "a/"}, {"to_revision", to}, {"if_as_at", desk.gateway.put("a/k", "1")}};
     const std::string ephemeral =
         "/v1/config/a/k?session=s" + std::to_string(desk.gateway.open_session());
-    for (int i = 0; i < 5; ++i) desk.put(ephemeral, "2");
+    for (int i = 0; i < 5; ++i) desk.put(ephemeral, "2", {{"if-match", "*"}});
 
     EXPECT_EQ(desk.post("/v1/rollback", body.dump())->code(), "compacted");
 }
@@ -117,6 +118,7 @@ TEST(RollBackIfAsAt, TakesNothingForGrantedThatIsForgotten) {
 TEST(RollBackIfAsAt, NeedsHistoryByTheLevelOfTheStateThatAnswersADryRun) {
     namespace verb = statemachine::verb;
     Desk desk({}, {.history_changes = 2});
+    desk.gateway.run(statemachine::RaiseLevel{statemachine::tenant_level, 1});
     desk.change_access(statemachine::EnableAccess{});
     const auto app =
         desk.enrol("app", {.rules = {{statemachine::Realm::config, "", verb::read | verb::write}}});
@@ -130,12 +132,10 @@ TEST(RollBackIfAsAt, NeedsHistoryByTheLevelOfTheStateThatAnswersADryRun) {
     EXPECT_EQ(desk.post("/v1/rollback?dry_run", body.dump(), {app})->status(), 403U);
 }
 
-TEST(RollBackIfAsAt, KeepsItsRefusalUnderAnIdempotencyKeyAndNeedsItsLevel) {
+TEST(RollBackIfAsAt, KeepsItsRefusalUnderAnIdempotencyKey) {
     Desk desk;
     const auto first = desk.gateway.put("a/x", "1");
     const std::string body = json{{"prefix", "a/"}, {"to_revision", 0}, {"if_as_at", first}}.dump();
-    EXPECT_EQ(desk.post("/v1/rollback?dry_run", body)->code(), "needs-level");
-    desk.gateway.raise_level();
     desk.gateway.put("a/new", "1");
     const Desk::Headers key{{"idempotency-key", "k"}};
     EXPECT_EQ(desk.post("/v1/rollback", body, key)->status(), 412U);

@@ -61,8 +61,8 @@ public:
         set_up(Method::put, "/v1/locks/t/busy?ttl=1m");
         set_up(Method::put, "/v1/schemas/t/typed/", R"({"title":"hidden"})");
         set_up(Method::put, "/v1/quotas/t/", R"({"keys":999})");
-        set_up(Method::put, "/v1/access/policies/hidden", "{}");
-        set_up(Method::put, "/v1/access/identities/hidden", "{}");
+        set_up(Method::put, "/v1/access/policies/hidden", R"({"rules":[{"members":"read"}]})");
+        set_up(Method::put, "/v1/access/identities/hidden", R"({"certificates":["cn:hidden"]})");
         set_up(Method::put, "/v1/access/issuers/hidden", testing::issuer_body("owner"));
         desk.change_access(statemachine::AddToken{0xff, std::string(32, 'd'), "hidden"});
         names["@consul"] =
@@ -305,7 +305,7 @@ TEST(TenantIsolation, ARouteConsumesExactlyWhatItDeclares) {
 
 struct LimitCase {
     std::string name{};
-    std::uint64_t Allowance::*limit{};
+    std::uint64_t Allowance::* limit{};
     std::vector<Consumption> taken_by{};
     std::int64_t room = 2;
 };
@@ -376,7 +376,7 @@ TEST(TenantIsolation, AnIdentityHasAtMostTwoOpenLockRequestsForEachPlaceInAQueue
         for (int attempt = 0; attempt < 4; ++attempt)
             member.ask(request, "owner", {{"idempotency-key", "k"}});
 
-        const bool waits = (request.target + request.body).find("wait") != std::string::npos;
+        const bool waits = (request.target + request.body).contains("wait");
         EXPECT_EQ(member.desk.waits.taken(), waits ? 2U : 0U);
     }
 }
@@ -392,8 +392,7 @@ TEST(TenantIsolation, TheRateLimitCoversAllRoutesButThoseForReleasesOperatorsAnd
             continue;
         // A second may end between two requests, but not between each two of three.
         const auto is_limited = [&] {
-            return member.ask(request, "owner")->auth.denial_reason.find("requests a second") !=
-                   std::string::npos;
+            return member.ask(request, "owner")->auth.denial_reason.contains("requests a second");
         };
         EXPECT_TRUE(is_limited() || is_limited() || is_limited()) << request_line(request);
     }

@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "api/consul/routes.h"
+#include "api/consul/handlers.h"
 #include "api/router.h"
 #include "tests/unit/api/sample_issuer.h"
 
@@ -96,7 +96,9 @@ Ways native_administration_ways() {
         {"POST /v1/members/{id}/demote", {{"/v1/members/2/demote?force"}}},
         {"POST /v1/leader", {{"/v1/leader?force", R"({"member_id":2})"}}},
         {"POST /v1/upgrade", {bare_path}},
+        {"DELETE /v1/lock-pause", {bare_path}},
         {"GET /v1/backup", {bare_path}},
+        {"POST /v1/backup/confirm", {bare_path}},
         {"GET /v1/access", {bare_path}},
         {"POST /v1/access/enable", {bare_path}},
         {"GET /v1/access/can",
@@ -104,11 +106,13 @@ Ways native_administration_ways() {
           {"/v1/access/can?realm=config&verb=read&name=t/key"}}},
         {"GET /v1/access/policies", {bare_path}},
         {"GET /v1/access/policies/{name}", {{"/v1/access/policies/hidden"}}},
-        {"PUT /v1/access/policies/{name}", {{"/v1/access/policies/new@n", "{}"}}},
+        {"PUT /v1/access/policies/{name}",
+         {{"/v1/access/policies/new@n", R"({"rules":[{"members":"read"}]})"}}},
         {"DELETE /v1/access/policies/{name}", {{"/v1/access/policies/hidden"}}},
         {"GET /v1/access/identities", {bare_path}},
         {"GET /v1/access/identities/{name}", {{"/v1/access/identities/hidden"}}},
-        {"PUT /v1/access/identities/{name}", {{"/v1/access/identities/new@n", "{}"}}},
+        {"PUT /v1/access/identities/{name}",
+         {{"/v1/access/identities/new@n", R"({"policies":["everything"]})"}}},
         {"DELETE /v1/access/identities/{name}", {{"/v1/access/identities/hidden"}}},
         {"GET /v1/access/tokens", {bare_path}},
         {"POST /v1/access/tokens", {{"", R"({"identity":"owner"})"}}},
@@ -135,7 +139,7 @@ Ways native_administration_ways() {
 std::vector<Way> with_blocking(const std::vector<std::string>& targets) {
     std::vector<Way> ways;
     for (const std::string& target : targets) {
-        const char* separator = target.find('?') == std::string::npos ? "?" : "&";
+        const char* separator = !target.contains('?') ? "?" : "&";
         ways.insert(ways.end(), {{target}, {target + separator + "index=999999&wait=1m"}});
     }
     return ways;

@@ -136,11 +136,8 @@ TEST_F(UpgradeOverHttp, ShowsNoMoreOfADelayThanIsLeftWhenDatesGoBack) {
     EXPECT_EQ(desk.get("/v1/locks/a")->json()["delay"]["remaining"], "10s");
 }
 
-TEST_F(UpgradeOverHttp, IsNeededBeforeAnAddressIsChanged) {
+TEST_F(UpgradeOverHttp, RecordsAChangedAddress) {
     const std::string body = R"({"peer_address":"db2:7500"})";
-    EXPECT_EQ(desk.put("/v1/members/2", body)->code(), "needs-level");
-    EXPECT_EQ(desk.put("/v1/members/2?dry_run=true", body)->code(), "needs-level");
-    EXPECT_TRUE(desk.gateway.submissions.empty());
     upgrade();
     EXPECT_EQ(desk.put("/v1/members/2", body)->status(), 200U);
     EXPECT_EQ(desk.get("/v1/members/2")->json()["recorded_address"], "db2:7500");
@@ -161,17 +158,6 @@ TEST_F(UpgradeOverHttp, KeepsAnOldNewcomerOutFromTheMarkOn) {
     EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["reason"], "old-program");
     EXPECT_EQ(join({{"gavel-levels", "2-99"}})->status(), 202U);
     EXPECT_EQ(join({{"gavel-levels", all_levels}})->json()["format_level"], newest_level);
-}
-
-TEST_F(UpgradeOverHttp, LetsANewcomerAskAgainWhenTheRiseOvertookIt) {
-    const auto call =
-        desk.send(Method::post, "/v1/members",
-                  R"({"name":"n4","peer_address":"db4:1","incarnation":"00000000000000ff"})",
-                  {{"gavel-levels", all_levels}});
-    desk.take_one();  // The status is taken at level 1.
-    desk.gateway.raise_level();
-    desk.take_mail();
-    EXPECT_EQ(call->code(), "not-ready");
 }
 
 TEST_F(UpgradeOverHttp, MakesIfMatchOfAQuotaOrASchemaPartOfItsCommand) {

@@ -18,18 +18,52 @@ struct Recorder : WatchHub::Watcher {
     void on_changes(const Matched& matched) override {
         for (const auto* event : matched.events()) revisions.push_back(event->revision);
         Budget budget(1 << 20);
-        texts.push_back(matched.text(budget));
+        texts.push_back(matched.text(Values::with, budget));
         if (then) then();
     }
     void on_tick(std::chrono::steady_clock::time_point) override { ++ticks; }
     void on_passed_over() override { ADD_FAILURE() << "passed over"; }
     void on_end() override {}
+    void on_access_changed() override { ++access_changes; }
+    std::optional<TokenId> token() const override { return presented; }
 
+    std::optional<TokenId> presented{};
+    int access_changes{};
     std::vector<Revision> revisions{};
     std::vector<std::shared_ptr<const std::string>> texts{};
     std::function<void()> then{};
     int ticks{};
 };
+
+TEST(WatchHub, TellsOnlyTheWatchersOfRevokedTokensUnlessRightsChange) {
+    WatchHub hub;
+    AccessState access;
+    for (TokenId id = 1; id <= 1'000; ++id) access.tokens.set(id);
+    const auto publish = [&] {
+        hub.on_access_changed(std::make_shared<const AccessState>(access));
+    };
+    publish();
+    std::vector<std::shared_ptr<Recorder>> watchers;
+    // The hub sees no state that has the last token.
+    for (const TokenId id : {1U, 500U, 2'000U}) {
+        watchers.emplace_back(std::make_shared<Recorder>())->presented = id;
+        hub.add({.keys = {"a"}}, watchers.back(), hub.attend());
+    }
+    const auto counts = [&] {
+        return std::vector{watchers[0]->access_changes, watchers[1]->access_changes,
+                           watchers[2]->access_changes};
+    };
+
+    access.tokens.set(3'000);
+    publish();
+    EXPECT_THAT(counts(), ElementsAre(0, 0, 1));
+    access.tokens.erase(500);
+    publish();
+    EXPECT_THAT(counts(), ElementsAre(0, 1, 1));
+    access.rights.set(7);
+    publish();
+    EXPECT_THAT(counts(), ElementsAre(1, 2, 2));
+}
 
 Ptr<Change> put_body_of(Revision revision, const std::string& key) {
     auto value = std::make_shared<KeyValue>();

@@ -1,4 +1,4 @@
-#include "api/watch/watch_start_limiter.h"
+#include "api/watch/resumption.h"
 
 #include <gtest/gtest.h>
 

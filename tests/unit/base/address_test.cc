@@ -6,7 +6,8 @@ namespace gavel {
 namespace {
 
 TEST(Address, IsWrittenAsItWasRead) {
-    for (const char* text : {"n1:1", "127.0.0.1:65535", "[::1]:7500", "[fe80::1%lo]:7500"}) {
+    for (const char* text : {"n1:1", "127.0.0.1:65535", "[::1]:7500", "[fe80::1%lo]:7500",
+                             "[fe80::1%25]:1", "[fe80::1%25251]:1"}) {
         const auto address = parse_address(text);
         ASSERT_TRUE(address) << text;
         EXPECT_EQ(to_string(*address), text);

@@ -12,8 +12,7 @@ namespace {
 TEST(StrAppend, AppendsAllPiecesToTheExistingText) {
     std::string text = "from ";
 
-    str_append(text, DecimalText(0), std::string_view(), std::string(" to "),
-               DecimalText(UINT64_MAX), ".");
+    str_append(text, 0, std::string_view(), std::string(" to "), UINT64_MAX, ".");
 
     EXPECT_EQ(text, "from 0 to 18446744073709551615.");
 }

@@ -15,6 +15,13 @@ TEST(TextFormat, ATimeIsFormattedInUtc) {
     EXPECT_EQ(format_utc(time, "%FT%TZ"), "1970-01-02T00:01:01Z");
 }
 
+TEST(TextFormat, ATimeIsParsedOnlyAsItIsFormatted) {
+    constexpr const char* format = "%E4Y%m%dT%H%M%SZ";
+    EXPECT_EQ(parse_utc("19700102T000101Z", format), UtcTime(std::chrono::seconds(86'461)));
+    for (const char* text : {"", " 19700102T000101Z", "19700230T000101Z", "infinite-future"})
+        EXPECT_FALSE(parse_utc(text, format).has_value()) << text;
+}
+
 TEST(TextFormat, SplittingAListTrimsItsEntriesAndKeepsEmptyOnes) {
     EXPECT_EQ(join_list(split_list(" a ,,b\n"), "|"), "a||b");
     EXPECT_TRUE(split_list("").empty());

@@ -5,8 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "cli/access/identity_limits.h"
-#include "cli/access/rule_syntax.h"
+#include "cli/access/access_call.h"
 #include "cli/exit_code.h"
 #include "tests/support/scratch_file.h"
 #include "tests/unit/cli/fake_server.h"
@@ -33,13 +32,14 @@ TEST(PolicyRuleSyntax, DropsTheBlanksAroundANameButNotWithinIt) {
               R"({"allow":["read","write"],"config":"my app/"})");
     EXPECT_EQ(rule_or_error(parse_policy_rule("locks", "a=b/c++=read")),
               R"({"allow":["read"],"locks":"a=b/c++"})");
-    EXPECT_EQ(rule_or_error(parse_policy_rule("locks", "=read")),
-              R"({"allow":["read"],"locks":""})");
+    EXPECT_EQ(rule_or_error(parse_policy_rule("locks", "*=read")),
+              R"({"allow":["read"],"locks":"*"})");
 }
 
 TEST(PolicyRuleSyntax, RefusesQuotesWildcardsAndABlankName) {
-    for (const char* text : {R"("app/"=read)", "'app/'=read", "“app/”=read", R"("app/=read")",
-                             R"(""=read)", "app/+/db=read", "+/db=read", " =read", "app/"}) {
+    for (const char* text :
+         {R"("app/"=read)", "'app/'=read", "“app/”=read", R"("app/=read")", R"(""=read)",
+          "app/+/db=read", "+/db=read", " =read", "=read", "app/"}) {
         EXPECT_FALSE(parse_policy_rule("config", text)) << text;
     }
 }
@@ -84,7 +84,7 @@ TEST(PolicySet, ChangesRulesAndLimitsIndependently) {
     run({"policy", "set", "a", "--limit", "rate=none", "--limit", "tokens=2"}, {server.endpoint()});
     EXPECT_EQ(last_put_to(server), json::parse(R"({"operator":true,"rules":[{"members":"read"}],
                                                    "limits":{"locks":5,"tokens":2},"revision":7})"));
-    run({"policy", "set", "a", "--members", "write"}, {server.endpoint()});
+    run({"policy", "set", "a", "--members", "write", "--no-operator"}, {server.endpoint()});
     EXPECT_EQ(last_put_to(server), json::parse(R"({"operator":false,"rules":[{"members":"write"}],
                                                    "limits":{"locks":5,"rate":9},"revision":7})"));
 }
@@ -106,15 +106,6 @@ TEST(TokenLs, ShowsWhichTokenARotationReplaced) {
 
     EXPECT_THAT(run({"token", "ls"}, {server.endpoint()}).out,
                 testing::AllOf(HasSubstr("REPLACES"), HasSubstr("former")));
-}
-
-TEST(IdentitySet, DoesNotSendBackWhatOlderMembersReject) {
-    const FakeServer server = serving_document(
-        R"({"limits":{},"effective_limits":{"locks":5},"usage":{"locks":1},"revision":7})");
-
-    run({"identity", "set", "a", "--limit", "rate=9"}, {server.endpoint()});
-
-    EXPECT_EQ(last_put_to(server), json::parse(R"({"limits":{"rate":9},"revision":7})"));
 }
 
 TEST(IssuerSet, ReplacesOnlyTheKeysIfNothingElseIsGiven) {

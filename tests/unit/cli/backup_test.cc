@@ -34,7 +34,8 @@ std::string a_backup() {
 }
 
 FakeServer serving_backup(const std::string& body) {
-    return FakeServer([body](const FakeRequest&) {
+    return FakeServer([body](const FakeRequest& request) {
+        if (request.target == "/v1/backup/confirm") return FakeReply{.status = 204};
         return FakeReply{
             .body = body, .content_type = "application/vnd.gavel.backup", .stream = true};
     });
@@ -66,7 +67,7 @@ TEST_F(BackupFile, HoldsWhatTheServerSentAndIsItsOwnersOnly) {
     auto server = serving_backup(a_backup());
     std::ofstream(file_) << "an older one";
 
-    const auto ran = run({"backup", file_}, {server.endpoint()});
+    const auto ran = run({"backup", file_, "--replace"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_success) << ran.err;
     EXPECT_THAT(ran.out, HasSubstr(file_ + ": revision 44 of cluster c1, "));
@@ -81,7 +82,8 @@ TEST_F(BackupFile, HoldsWhatTheServerSentAndIsItsOwnersOnly) {
         run({"-o", "json", "backup", file_, "--stale"}, {server.endpoint()}).out);
     EXPECT_EQ(told["revision"], "44");
     EXPECT_EQ(told["digest"].get<std::string>().size(), 16U);
-    EXPECT_EQ(server.requests()[1].target, "/v1/backup?consistency=stale");
+    EXPECT_EQ(server.requests()[1].target, "/v1/backup/confirm");
+    EXPECT_EQ(server.requests()[2].target, "/v1/backup?consistency=stale");
     EXPECT_EQ(run({"-o", "value", "backup", file_}, {server.endpoint()}).out, "44\n");
 }
 
@@ -127,7 +129,7 @@ TEST_F(BackupFile, ReplacesNothingButAFile) {
 TEST_F(BackupFile, IsWrittenWhereALinkLeads) {
     auto server = serving_backup(a_backup());
     fs::create_directories(folder_ / "kept");
-    std::ofstream(folder_ / "kept/one") << "an older one";
+    std::ofstream(folder_ / "kept/one") << "";
     fs::create_symlink("kept/one", file_);
     fs::create_symlink("kept/two", folder_ / "second");
     fs::create_symlink("second", folder_ / "first");

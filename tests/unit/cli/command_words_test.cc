@@ -16,8 +16,11 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 CommandWords words_of(const std::vector<std::string>& arguments) {
-    const auto words = read_gavel_words(arguments);
-    return words ? *words : CommandWords{.own = {words.error().text}};
+    try {
+        return read_gavel_words(arguments);
+    } catch (const CommandFailure& failure) {
+        return {.own = {failure.message}};
+    }
 }
 
 TEST(CommandWords, EndAtTheSeparatorOfTheChildCommand) {

@@ -160,7 +160,7 @@ TEST(Get, AsksForTheJsonViewAndPassesReadOptionsOn) {
 
     EXPECT_EQ(ran.out, "{\"key\":\"a\",\"value\":1}\n");
     EXPECT_EQ(server.requests()[0].target,
-              "/v1/config/a?meta=true&consistency=stale&min_revision=7");
+              "/v1/config/a?meta=true&consistency=stale&min_revision=7&values=base64");
 }
 
 TEST(Put, SendsValueTypeConditionAndKey) {
@@ -214,11 +214,23 @@ TEST(Put, TakesTheBytesOfAFileOrSaysWhyItCannot) {
 }
 
 TEST(Put, MakesAKeyEphemeral) {
-    auto server = answering("{\"revision\":17,\"version\":1}");
+    FakeServer server([](const FakeRequest& request) {
+        if (request.method == "GET") return test::problem(404, "key-not-found");
+        return FakeReply{.body = R"({"revision":17,"version":1})"};
+    });
 
     run({"put", "nodes/a b", "x", "--session", "s12"}, {server.endpoint()});
 
-    EXPECT_EQ(server.requests()[0].target, "/v1/config/nodes/a%20b?session=s12");
+    EXPECT_EQ(server.requests("PUT ").at(0).target, "/v1/config/nodes/a%20b?session=s12");
+}
+
+TEST(Put, DoesNotMakeAnOrdinaryKeyEphemeralAtAnyFormatLevel) {
+    auto server = answering("ordinary");
+
+    const auto ran = run({"put", "a", "x", "--session", "s12"}, {server.endpoint()});
+
+    EXPECT_THAT(ran.err, HasSubstr("key-not-ephemeral"));
+    EXPECT_THAT(server.requests("PUT "), testing::IsEmpty());
 }
 
 TEST(Guard, IsTheLockThatIsNamed) {
@@ -351,7 +363,7 @@ TEST(Txn, SendsTheFileAndShowsWhatWasDone) {
               "get        d    no such key\n"
               "get        e    revision 7, since overwritten\n");
     const auto request = server.requests()[0];
-    EXPECT_EQ(request.method + " " + request.target, "POST /v1/transactions");
+    EXPECT_EQ(request.method + " " + request.target, "POST /v1/transactions?values=base64");
     EXPECT_EQ(request.body, R"({"then":[{"get":{"key":"c"}}]})");
     EXPECT_EQ(request.headers.at("content-type"), "application/json");
     EXPECT_EQ(request.headers.at("gavel-lock"), "l;token=9");
@@ -404,7 +416,7 @@ TEST(Output, ThatCannotBeWrittenIsAnError) {
     std::ostringstream err;
 
     EXPECT_EQ(run_gavel({"put", "a", "b"},
-                        {.out = full, .err = err, .endpoints = server.endpoint().url()}),
+                        {.out = full, .err = err, .endpoint_list = server.endpoint().url()}),
               exit_error);
     EXPECT_EQ(err.str(), "gavel: cannot write to standard output\n");
 }
@@ -451,7 +463,8 @@ TEST(Locks, AreListedAndReleasedByToken) {
               "LOCK  HOLDER  MODE       TOKEN  WAITING\na     s1      exclusive  7      2\n");
     EXPECT_EQ(run({"locks", "release", "a", "--token", "7"}, {server.endpoint()}).out,
               "released a\n");
-    EXPECT_EQ(server.requests("DELETE ")[0].target, "/v1/locks/a?token=7");
+    EXPECT_EQ(server.requests("DELETE ")[0].target,
+              "/v1/locks/a?token=7&force=true&ask_first=true&reason=gavel%20locks%20release");
 }
 
 TEST(Locks, ShowHowManyHoldASemaphoreAndWhoBrokeIt) {
@@ -487,7 +500,56 @@ TEST(Locks, AreBrokenWithAReason) {
         "broke a\n");
     ASSERT_EQ(server.requests("DELETE ").size(), 1U);
     EXPECT_EQ(server.requests("DELETE ")[0].target,
-              "/v1/locks/a?token=7&force=true&reason=it%20hangs&author=ada");
+              "/v1/locks/a?token=7&force=true&ask_first=true&reason=it%20hangs&author=ada");
+}
+
+TEST(Locks, AreResumedAfterARestore) {
+    auto server = answering(R"({"resumed":true,"revision":30})");
+
+    EXPECT_EQ(run({"-o", "value", "locks", "resume"}, {server.endpoint()}).out, "30\n");
+    EXPECT_EQ(server.requests("DELETE /v1/lock-pause").size(), 1U);
+}
+
+TEST(Session, IsNotReportedAsEndedWhenTheClusterDisappearsDuringTheWait) {
+    FakeServer server([](const FakeRequest& request) {
+        if (request.method != "DELETE") return FakeReply{.hang_up = true};
+        return FakeReply{.status = 202, .body = R"({"asked":true,"revision":30})"};
+    });
+
+    const auto ran = run({"--exit-codes=distinct", "session", "end", "s12"}, {server.endpoint()});
+
+    EXPECT_EQ(ran.code, exit_in_doubt);
+    EXPECT_EQ(ran.out, "");
+}
+
+TEST(Session, OfConsulIsAwaitedWhileItHoldsAKey) {
+    std::atomic<int> reads = 0;
+    FakeServer server([&](const FakeRequest& request) {
+        if (request.method == "DELETE")
+            return FakeReply{.status = 202, .body = R"({"asked":true,"revision":30})"};
+        if (++reads == 3) return test::problem(404, "session-not-found");
+        return FakeReply{.body = R"({"id":"s12","consul_id":"c","held_count":0,"keys":1})"};
+    });
+
+    EXPECT_EQ(run({"session", "end", "s12"}, {server.endpoint()}).code, exit_success);
+    EXPECT_EQ(reads, 3);
+}
+
+TEST(Session, IsAskedToStopThroughItsLockAtAMemberThatCannotAskSessions) {
+    std::atomic<bool> was_asked = false;
+    FakeServer server([&](const FakeRequest& request) {
+        if (request.target.starts_with("/v1/locks/a?session=s12&force=true&ask_first=true")) {
+            was_asked = true;
+            return FakeReply{.status = 202, .body = R"({"asked":true,"revision":30})"};
+        }
+        if (request.method == "DELETE") return test::problem(400, "unknown-parameter");
+        if (was_asked) return test::problem(404, "session-not-found");
+        return FakeReply{.body = R"({"id":"s12","held":["a"],"held_count":1})"};
+    });
+
+    EXPECT_EQ(run({"session", "end", "s12"}, {server.endpoint()}).code, exit_success);
+    EXPECT_TRUE(was_asked);
+    EXPECT_EQ(server.requests("GET /v1/sessions/s12").size(), 2U);
 }
 
 TEST(Session, IsMadeShownKeptAndEnded) {

@@ -7,7 +7,6 @@
 #include <fstream>
 #include <string>
 
-#include "cli/client/token_file.h"
 #include "tests/support/scratch_file.h"
 #include "tls/authority.h"
 #include "tls/keyring.h"

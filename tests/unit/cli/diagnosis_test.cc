@@ -453,7 +453,7 @@ TEST(Diagnosis, SeesWhatFillsAndWhatRaisesAlarms) {
 
     auto full = healthy();
     for (auto& asked : full.asked) asked.status.alarms = {make_alarm(AlarmCode::quota_usage)};
-    EXPECT_THAT(found(full), ElementsAre("problem alarm n1, n2, n3")) << "told by all, shown once";
+    EXPECT_THAT(found(full), ElementsAre("warning alarm n1, n2, n3")) << "told by all, shown once";
 
     survey.asked[0].status = healthy().asked[0].status;
     survey.asked[0].status.log_bytes = 12ULL << 30;

@@ -14,7 +14,6 @@
 
 #include "cli/common/content_type.h"
 #include "cli/exit_code.h"
-#include "cli/files/edited_file.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 
@@ -103,17 +102,15 @@ TEST_F(Edit, SaysWhoChangedTheValueAndWhy) {
 
 TEST_F(Edit, GivesTheEditorAFileThatNobodyElseCanRead) {
     auto server = holding("{\"a\":1}", "application/json");
-    editor("stat -c '%a %n' >" + folder_ + "/seen");
+    editor("stat -c %a \"${1%/*}\" >" + folder_ + "/folder; stat -c '%a %n' >" + folder_ + "/seen");
 
     EXPECT_EQ(run({"edit", "a"}, {server.endpoint()}).code, exit_success);
 
     std::string seen;
     std::getline(std::ifstream(folder_ + "/seen"), seen);
     EXPECT_THAT(seen, MatchesRegex("600 .*/gavel-edit-.*/value.json"));
-    const auto file = EditedFile::make("value.txt", "x");
-    struct stat folder {};
-    ASSERT_EQ(::stat(file->path().parent_path().c_str(), &folder), 0);
-    EXPECT_EQ(folder.st_mode & 0777U, 0700U);
+    std::getline(std::ifstream(folder_ + "/folder"), seen);
+    EXPECT_EQ(seen, "700");
 }
 
 TEST_F(Edit, PutsNothingWhenNothingWasChanged) {
@@ -164,7 +161,7 @@ TEST_F(Edit, LetsNoJsonPassThatIsNone) {
     const auto ran = run({"edit", "a"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
-    EXPECT_THAT(ran.err, HasSubstr("line 2 is not valid JSON; the key was not changed"));
+    EXPECT_THAT(ran.err, HasSubstr("not valid JSON at line 2, column "));
     EXPECT_TRUE(server.requests("PUT ").empty());
     EXPECT_EQ(kept(), "{\n\"a\": ,\n}");
 }
@@ -318,10 +315,10 @@ TEST(ContentType, IsJsonByItsName) {
 
 TEST(ContentType, NamesTheLineThatIsNotJson) {
     EXPECT_EQ(json_complaint("[1,\n2]"), "");
-    EXPECT_EQ(json_complaint("[1,\n2,\n}"), "line 3 is not valid JSON");
-    EXPECT_EQ(json_complaint(""), "line 1 is not valid JSON");
+    EXPECT_EQ(json_complaint("[1,\n2,\n}"), "the value is not valid JSON at line 3, column 1");
+    EXPECT_EQ(json_complaint(""), "the value is not valid JSON at line 1, column 1");
     EXPECT_EQ(json_complaint("[1e400]"), "");
-    EXPECT_EQ(json_complaint("[1e400,\n}"), "line 2 is not valid JSON");
+    EXPECT_EQ(json_complaint("[1e400,\n}"), "the value is not valid JSON at line 2, column 1");
 }
 
 }  // namespace

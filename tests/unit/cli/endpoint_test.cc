@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "base/hex.h"
+#include "cli/client/credentials.h"
+#include "cli/command_failure.h"
 
 namespace gavel::cli {
 namespace {
@@ -15,6 +17,8 @@ TEST(Endpoint, IsReadWithAndWithoutSchemeAndPort) {
     EXPECT_EQ(*parse_endpoint("localhost"), (Endpoint{"localhost", "7400"}));
     EXPECT_EQ(*parse_endpoint("http://[::1]:9"), (Endpoint{"::1", "9"}));
     EXPECT_EQ(parse_endpoint("http://[::1]:9")->url(), "http://[::1]:9");
+    EXPECT_EQ(*parse_endpoint("[fe80::7%lo]"), (Endpoint{"fe80::7%lo", "7400"}));
+    EXPECT_EQ(*parse_endpoint("[fe80::7%25lo]"), (Endpoint{"fe80::7%lo", "7400"}));
 }
 
 TEST(Endpoint, HasACaseInsensitiveScheme) {
@@ -44,15 +48,15 @@ TEST(Endpoint, RefusesOtherSchemesPathsAndBadPorts) {
     }
 }
 
-TEST(Endpoint, ComesFromFlagsBeforeTheEnvironmentBeforeTheDefault) {
-    EXPECT_THAT(*choose_endpoints({"a:1", "b:2"}, "c:3"),
-                ElementsAre(Endpoint{"a", "1"}, Endpoint{"b", "2"}));
-    EXPECT_THAT(*choose_endpoints({}, "c:3,http://d:4,"),
+TEST(Endpoint, ComesFromAListOrElseIsTheDefault) {
+    const auto listed = [](const char* list) {
+        return choose_endpoints(split_endpoints(list), {});
+    };
+    EXPECT_THAT(listed("c:3,http://d:4,"), ElementsAre(Endpoint{"c", "3"}, Endpoint{"d", "4"}));
+    EXPECT_THAT(listed(" http://c:3, http://d:4\r"),
                 ElementsAre(Endpoint{"c", "3"}, Endpoint{"d", "4"}));
-    EXPECT_THAT(*choose_endpoints({}, " http://c:3, http://d:4\r"),
-                ElementsAre(Endpoint{"c", "3"}, Endpoint{"d", "4"}));
-    EXPECT_THAT(*choose_endpoints({}, ""), ElementsAre(Endpoint{"127.0.0.1", "7400"}));
-    EXPECT_FALSE(choose_endpoints({}, "c:3,ftp://d"));
+    EXPECT_THAT(listed(""), ElementsAre(Endpoint{"127.0.0.1", "7400"}));
+    EXPECT_THROW(listed("c:3,ftp://d"), CommandFailure);
 }
 
 TEST(Endpoint, EncodesNamesSoThatTheyAreOnePathAgain) {

@@ -52,10 +52,13 @@ FakeServer cluster_for_formats(const std::string& suffix = {}) {
 // What a command needs beside its required arguments.
 const std::map<std::string, std::vector<std::string>>& needs() {
     static const std::map<std::string, std::vector<std::string>> all{
+        {"identity set", {"--no-policies"}},
         {"locks release", {"--token", "7"}},
         {"policy set", {"--operator"}},
         {"put", {"x"}},
-        {"quota set", {"--keys", "1"}},
+        {"quota set", {"a/", "--keys", "1"}},
+        {"quota rm", {"a/"}},
+        {"rollback", {"a"}},
         {"top", {"--interval", "100ms"}},
         {"issuer set", {"--audience", "a"}},
     };
@@ -67,10 +70,11 @@ const std::map<std::string, std::vector<std::string>>& needs() {
 // print.
 const std::vector<std::string>& others() {
     static const std::vector<std::string> all{
-        "lock",          "watch",       "playground",       "completion",  "edit",
-        "backup",        "cert ca",     "cert member",      "cert client", "cert show",
-        "login",         "restart",     "wait cluster",     "wait key",    "wait lock",
-        "import consul", "import etcd", "import zookeeper", "token rotate"};
+        "lock",          "watch",       "playground",       "completion",   "edit",
+        "backup",        "cert ca",     "cert member",      "cert client",  "cert show",
+        "login",         "restart",     "wait cluster",     "wait key",     "wait lock",
+        "import consul", "import etcd", "import zookeeper", "token rotate", "init",
+        "member init"};
     return all;
 }
 
@@ -235,7 +239,7 @@ TEST(Formats, MarkTheBeginningOfAnErrorWhereMessagesGoToATerminal) {
                               .out_is_terminal = !err_is_terminal,
                               .err_is_terminal = err_is_terminal,
                               .no_color = no_color,
-                              .endpoints = test::closed_endpoint().url()});
+                              .endpoint_list = test::closed_endpoint().url()});
         return err.str();
     };
 

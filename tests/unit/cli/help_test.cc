@@ -31,7 +31,7 @@ TEST(Help, HasACompleteUsageLine) {
 }
 
 void expect_examples_to_parse(const CommandNode& command) {
-    std::istringstream lines{std::string(examples_of(command.path))};
+    std::istringstream lines{std::string(command.details.examples)};
     for (std::string line; std::getline(lines, line);) {
         auto words = split_command_line(line).words;
         words.erase(words.begin());

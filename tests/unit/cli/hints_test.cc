@@ -1,4 +1,4 @@
-#include "cli/arguments/hints.h"
+#include "cli/arguments/help.h"
 
 #include <gmock/gmock.h>
 
@@ -30,7 +30,7 @@ TEST(Hints, NameTheEquivalentOfAnotherToolsCommandOrOption) {
         {{"health"}, "'gavel doctor'"},
         {{"snapshot", "save", "a"}, "'gavel backup FILE'"},
         {{"get", "app", "--prefix"}, "'gavel ls PREFIX'"},
-        {{"del", "app", "--prefix"}, "'gavel rm -r KEY'"},
+        {{"del", "app", "--prefix"}, "'gavel rm -r TREE/'"},
         {{"put", "k", "v", "--ttl", "10s"}, "arguments: --ttl 10s; keys expire with a session"},
         {{"put", "k", "v", "--ttl=10s"}, "'gavel session new --ttl"}};
     FakeServer server([](const FakeRequest&) { return FakeReply{}; });
@@ -44,9 +44,8 @@ TEST(Hints, NameTheEquivalentOfAnotherToolsCommandOrOption) {
 
 TEST(Hints, RepeatTheConnectionOptions) {
     std::ostringstream unused;
-    const Context context{.out = unused,
-                          .err = unused,
-                          .flags = {{"https://a:1"}, "", {"my ca.crt", "c.crt", "", "ci.token"}}};
+    Context context({.out = unused, .err = unused});
+    context.flags = {{"https://a:1"}, "", {"my ca.crt", "c.crt", "", "ci.token"}};
     EXPECT_EQ(
         suggested_command(context, {"ls", "a*"}),
         "gavel --endpoint https://a:1 --ca my\\ ca.crt --cert c.crt --token-file ci.token ls a\\*");
@@ -56,13 +55,11 @@ TEST(Hints, TreatATrailingSlashAsAPrefixButRemoveNothingElse) {
     FakeServer server([](const FakeRequest&) { return problem(400, "bad-name"); });
 
     EXPECT_THAT(run({"get", "app/"}, {server.endpoint()}).err, EndsWith("gavel ls app/\n"));
-    const auto ran = run({"rm", "-r", "app/"}, {server.endpoint()});
+    const auto ran = run({"rm", "app/"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
-    EXPECT_THAT(ran.err, HasSubstr("the key 'app' as well"));
-    EXPECT_THAT(ran.err, EndsWith("gavel rm -r app --dry-run\n"));
-    ASSERT_EQ(server.requests("DELETE ").size(), 1U);
-    EXPECT_EQ(server.requests("DELETE ")[0].target, "/v1/config/app/?recursive=true");
+    EXPECT_THAT(ran.err, HasSubstr("pass -r"));
+    EXPECT_THAT(server.requests("DELETE "), IsEmpty());
 }
 
 TEST(Hints, TellAVersionFromARevision) {
@@ -77,7 +74,6 @@ TEST(Hints, TellAVersionFromARevision) {
 TEST(Hints, ExplainAnEmptyListingOnlyIfThePrefixLooksMistaken) {
     FakeServer server([](const FakeRequest&) { return FakeReply{.body = R"({"items":[]})"}; });
 
-    EXPECT_THAT(run({"ls", "/"}, {server.endpoint()}).err, HasSubstr("no leading slash"));
     EXPECT_THAT(run({"ls", "app/*"}, {server.endpoint()}).err, HasSubstr("no wildcards"));
     EXPECT_EQ(run({"ls", "app/"}, {server.endpoint()}).err, "");
 }
@@ -91,7 +87,7 @@ TEST(Hints, PointToTheFileOptionButStoreTheValueAsGiven) {
     EXPECT_EQ(run({"put", "k", "@daily"}, {server.endpoint()}).err, "");
 }
 
-TEST(Hints, SayThatWatchPrintsABinaryValueInBase64) {
+TEST(Hints, AreNotNeededForABinaryValueThatWatchPrints) {
     FakeServer server([](const FakeRequest&) {
         return FakeReply{.body =
                              "event: put\nid: 5\ndata: "
@@ -103,11 +99,11 @@ TEST(Hints, SayThatWatchPrintsABinaryValueInBase64) {
 
     const auto ran = run({"-o", "value", "watch", "a", "--count", "1"}, {server.endpoint()});
 
-    EXPECT_EQ(ran.out, "//4=\n");
-    EXPECT_THAT(ran.err, HasSubstr("base64"));
+    EXPECT_EQ(ran.out, "\xff\xfe\n");
+    EXPECT_EQ(ran.err, "");
 }
 
-TEST(RmDryRun, ListsTheKeyAndTheKeysUnderItAndOnlyReads) {
+TEST(RmDryRun, ListsTheKeyAndTheKeysUnderItAndSendsOnlyDryRuns) {
     FakeServer server(
         [](const FakeRequest&) { return FakeReply{.body = R"({"items":[{"key":"app/db"}]})"}; });
 
@@ -115,7 +111,9 @@ TEST(RmDryRun, ListsTheKeyAndTheKeysUnderItAndOnlyReads) {
               "app\napp/db\n");
     EXPECT_EQ(run({"rm", "app", "--dry-run", "-o", "value"}, {server.endpoint()}).out, "app\n");
     EXPECT_EQ(server.requests("GET /v1/config?prefix=app/&").size(), 1U);
-    EXPECT_EQ(server.requests("GET ").size(), server.requests().size());
+    ASSERT_EQ(server.requests("DELETE ").size(), 2U);
+    for (const auto& request : server.requests("DELETE "))
+        EXPECT_THAT(request.target, EndsWith("dry_run=true"));
 }
 
 TEST(EndpointsOption, TakesACommaSeparatedListThatIsNotEmpty) {

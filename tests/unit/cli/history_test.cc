@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
+#include <sstream>
 
 #include "cli/arguments/author.h"
 #include "cli/exit_code.h"
@@ -173,7 +174,7 @@ TEST(Author, IsWhoRunsTheToolUnlessNamed) {
     auto server = answering_history(R"({"revision":1,"version":1})");
     std::ostringstream out, err;
     const Surroundings surroundings{
-        .out = out, .err = err, .endpoints = server.endpoint().url(), .author = "ann@desk"};
+        .out = out, .err = err, .endpoint_list = server.endpoint().url(), .author = "ann@desk"};
 
     run_gavel({"put", "a", "1"}, surroundings);
     run_gavel({"rm", "a", "--reason", "why", "--author", "bob"}, surroundings);
@@ -212,6 +213,24 @@ TEST(TextDiff, JoinsWhatIsNearAndPartsWhatIsFar) {
 
 TEST(TextDiff, TellsALastLineWithoutItsEnd) {
     EXPECT_EQ(text_diff("a", "a\n"), "@@ -1,1 +1,1 @@\n-a\n\\ No newline at end of file\n+a\n");
+}
+
+// These are the largest texts that are compared line by line, and they have little in common.
+TEST(TextDiff, KeepsEveryLineOfBothTextsAtTheLimit) {
+    for (const auto& [from_lines, to_lines] :
+         {std::pair(1'999, 1'999), {6, 570'000}, {570'000, 6}}) {
+        std::string from, to;
+        for (int i = 0; i < from_lines; ++i) from += i % 500 == 3 ? "=\n" : "a\n";
+        for (int i = 0; i < to_lines; ++i) to += i % 700 == 2 ? "=\n" : "b\n";
+
+        std::string old_side, new_side;
+        std::istringstream diff(text_diff(from, to));
+        for (std::string line; std::getline(diff, line);) {
+            if (line[0] == ' ' || line[0] == '-') old_side += line.substr(1) + '\n';
+            if (line[0] == ' ' || line[0] == '+') new_side += line.substr(1) + '\n';
+        }
+        EXPECT_TRUE(old_side == from && new_side == to) << from_lines << " to " << to_lines;
+    }
 }
 
 TEST(TextDiff, PutsInWholeWhatIsTooLongToCompare) {

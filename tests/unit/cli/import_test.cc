@@ -6,10 +6,12 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
+#include <functional>
 #include <thread>
 
 #include "cli/import/source.h"
 #include "tests/unit/cli/fake_server.h"
+#include "tests/unit/cli/run.h"
 
 namespace gavel::cli {
 namespace {
@@ -21,19 +23,20 @@ using testing::EndsWith;
 using testing::HasSubstr;
 
 // Returns the keys as "name=value;", or the error.
-std::string summarise(const SourceKeys& keys) {
-    if (!keys) return keys.error().text;
-    std::string text;
-    for (const SourceKey& key : *keys) text += key.name + '=' + key.value + ';';
-    return text;
+std::string summarise(const std::function<SourceKeys()>& read) {
+    return test::text_or_failure([&read] {
+        std::string text;
+        for (const SourceKey& key : read()) text += key.name + '=' + key.value + ';';
+        return text;
+    });
 }
 
 std::string read_with(SourceKeys (*reader)(const std::string&), const std::string& bytes) {
     const int file = ::memfd_create("export", 0);
     EXPECT_EQ(::write(file, bytes.data(), bytes.size()), std::ssize(bytes));
-    const auto keys = reader("/proc/self/fd/" + std::to_string(file));
+    auto text = summarise([&] { return reader("/proc/self/fd/" + std::to_string(file)); });
     ::close(file);
-    return summarise(keys);
+    return text;
 }
 
 std::string from_consul(const std::string& bytes) { return read_with(read_consul_export, bytes); }
@@ -81,15 +84,18 @@ TEST(ImportExports, RejectsOtherEtcdResponses) {
     EXPECT_THAT(from_etcd(R"({"header":{},"count":3})"), HasSubstr("--count-only"));
     EXPECT_THAT(from_etcd(R"({"header":{},"kvs":{}})"), HasSubstr("must be an array"));
     EXPECT_THAT(from_etcd(R"({"header":{},"kvs":[],"more":true})"), HasSubstr("--limit"));
+    EXPECT_THAT(from_etcd(R"({"header":{},"kvs":[{"key":"YQ=="}],"count":2})"),
+                HasSubstr("differs from its count"));
 }
 
 // Returns the servers and the chroot, separated by spaces, or the error.
 std::string parsed(const std::string& text) {
-    const auto address = parse_zookeeper_address(text);
-    if (!address) return address.error().text;
-    std::string servers;
-    for (const Address& server : address->servers) servers += to_string(server) + ' ';
-    return servers + address->chroot;
+    return test::text_or_failure([&text] {
+        const auto address = parse_zookeeper_address(text);
+        std::string servers;
+        for (const Address& server : address.servers) servers += to_string(server) + ' ';
+        return servers + address.chroot;
+    });
 }
 
 TEST(ImportZooKeeper, ParsesConnectionStrings) {
@@ -158,13 +164,13 @@ TEST(ImportZooKeeper, TriesTheNextServerAndReadsRelativeToTheChroot) {
     const std::string address =
         test::closed_endpoint().authority() + ',' + server.address() + "/kafka";
 
-    EXPECT_EQ(summarise(read_zookeeper(address, "/")), "/zookeeper=x;");
+    EXPECT_EQ(summarise([&] { return read_zookeeper(address, "/"); }), "/zookeeper=x;");
 }
 
 TEST(ImportZooKeeper, RejectsAChrootThatDoesNotExist) {
     FakeZooKeeper server;
 
-    EXPECT_THAT(summarise(read_zookeeper(server.address() + "/typo", "/")),
+    EXPECT_THAT(summarise([&] { return read_zookeeper(server.address() + "/typo", "/"); }),
                 HasSubstr("the chroot /typo does not exist"));
 }
 

@@ -14,11 +14,9 @@ constexpr BootClock::time_point jeopardy_start{std::chrono::hours{5}};
 constexpr auto never_kept = BootClock::time_point::max();
 
 constexpr BootClock::time_point after_start(int ms) { return jeopardy_start + milliseconds{ms}; }
-constexpr Lease confirmed_at(int ms) {
-    return {.ttl = milliseconds{10'000}, .confirmed = after_start(ms)};
-}
+Lease confirmed_at(int ms) { return {.ttl = milliseconds{10'000}, .confirmed = after_start(ms)}; }
 
-constexpr Lease endangered_lease = confirmed_at(0);
+const Lease endangered_lease = confirmed_at(0);
 
 Jeopardy jeopardy(OnLost on_lost = OnLost::term) { return {"deploy", "s7", on_lost}; }
 

@@ -9,7 +9,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr BootClock::time_point start{std::chrono::hours{5}};
-constexpr Lease lease{.ttl = milliseconds{10'000}, .confirmed = start};
+const Lease lease{.ttl = milliseconds{10'000}, .confirmed = start};
 constexpr auto never = BootClock::time_point::max();
 
 constexpr BootClock::time_point at(int ms) { return start + milliseconds{ms}; }
@@ -20,12 +20,11 @@ Lease ended() {
     return over;
 }
 
-// An earlier keep-alive would end a command that has released its own lock.
-TEST(Lease, WithALongTtlIsKeptAliveNoMoreOften) {
+TEST(Lease, WithALongTtlIsKeptAliveEveryFiveSeconds) {
     Lease long_one = lease;
     long_one.ttl = std::chrono::hours{1};
 
-    EXPECT_EQ(long_one.keepalive_due(), at(1'200'000));
+    EXPECT_EQ(long_one.keepalive_due(), at(5000));
 }
 
 TEST(Lease, IsKeptAliveThreeTimesWithinItsTtl) { EXPECT_EQ(lease.keepalive_due(), at(3333)); }
@@ -55,9 +54,17 @@ TEST(Lease, KillsAtOnceWhenTheMachineSleptPastTheTtl) {
 
 TEST(Lease, WarnsAtOnceWhenTheSessionHasEnded) {
     EXPECT_EQ(judge_loss(ended(), OnLost::term, LossStage::held, {}, at(100)),
-              (LossDecision{LossStage::warned, SIGTERM, at(1600)}));
+              (LossDecision{LossStage::warned, SIGTERM, at(1100)}));
     EXPECT_EQ(judge_loss(ended(), OnLost::kill, LossStage::held, {}, at(100)),
               (LossDecision{LossStage::lost, SIGKILL, never}));
+}
+
+TEST(Lease, GivesTheFullGracePeriodToAHolderThatWasAskedToStop) {
+    Lease asked = ended();
+    asked.asked = true;
+
+    EXPECT_EQ(judge_loss(asked, OnLost::term, LossStage::held, {}, at(100)),
+              (LossDecision{LossStage::warned, SIGTERM, at(1600)}));
 }
 
 TEST(Lease, DoesNotTakeAWarningBack) {

@@ -20,7 +20,7 @@
 #include <thread>
 
 #include "cli/exit_code.h"
-#include "cli/output/output_buffer.h"
+#include "cli/output/streams.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/full_pipe.h"
 #include "tests/unit/cli/run.h"
@@ -344,7 +344,7 @@ TEST_F(Lock, TimesOutWhenTheMemberSaysThatTheWaitIsOverThoughItsOwnClockIsBehind
     EXPECT_EQ(member.requests("PUT ").size(), 2U);
 }
 
-TEST_F(Lock, SaysNothingButThatItTimedOutThoughItsSessionCannotBeEndedEither) {
+TEST_F(Lock, ReportsOnlyTheOutageAtItsTimeoutThoughItsSessionCannotBeEndedEither) {
     FakeMember member([](const FakeRequest& request) -> std::optional<FakeReply> {
         if (request.method == "POST") return std::nullopt;
         if (request.method == "PUT") return problem(503, "no-leader", "", true);
@@ -353,21 +353,27 @@ TEST_F(Lock, SaysNothingButThatItTimedOutThoughItsSessionCannotBeEndedEither) {
 
     const auto ran = lock({member.endpoint()}, "exit 0", {"--timeout", "200ms"});
 
-    EXPECT_EQ(ran.code, exit_timed_out);
-    EXPECT_EQ(ran.err, "gavel: timed out after 200ms waiting for deploy: it is so\n");
+    EXPECT_EQ(ran.code, exit_error);
+    EXPECT_EQ(ran.err,
+              "gavel: the cluster is unavailable after 200ms, so the command was not started: "
+              "no-leader\n");
 }
 
-TEST_F(Lock, TimesOutAlikeWhenThereIsNoSessionToWaitWith) {
+TEST_F(Lock, ReportsTheOutageAlikeWhenThereIsNoSessionToWaitWith) {
     FakeMember leaderless([](const FakeRequest&) { return problem(503, "no-leader", "", true); });
     FakeMember dumb([](const FakeRequest&) { return FakeReply{.hang_up = true}; });
 
     const auto told = lock({leaderless.endpoint()}, "exit 0", {"--timeout", "200ms"});
     const auto untold = lock({dumb.endpoint()}, "exit 0", {"--timeout", "200ms"});
 
-    EXPECT_EQ(told.code, exit_timed_out);
-    EXPECT_EQ(told.err, "gavel: timed out after 200ms waiting for deploy: it is so\n");
-    EXPECT_EQ(untold.code, exit_timed_out);
-    EXPECT_EQ(untold.err, "gavel: timed out after 200ms waiting for deploy: no member responded\n");
+    EXPECT_EQ(told.code, exit_error);
+    EXPECT_EQ(told.err,
+              "gavel: the cluster is unavailable after 200ms, so the command was not started: "
+              "no-leader\n");
+    EXPECT_EQ(untold.code, exit_error);
+    EXPECT_EQ(untold.err,
+              "gavel: the cluster is unavailable after 200ms, so the command was not started: no "
+              "member responded\n");
 }
 
 TEST_F(Lock, GivesNoRefusalOfAnotherServerAsTheReasonOfATimeout) {
@@ -380,7 +386,9 @@ TEST_F(Lock, GivesNoRefusalOfAnotherServerAsTheReasonOfATimeout) {
     const auto ran =
         lock({member.endpoint(), test::closed_endpoint()}, "exit 0", {"--timeout", "200ms"});
 
-    EXPECT_EQ(ran.err, "gavel: timed out after 200ms waiting for deploy: no member responded\n");
+    EXPECT_EQ(ran.err,
+              "gavel: the cluster is unavailable after 200ms, so the command was not started: no "
+              "member responded\n");
 }
 
 TEST_F(Lock, DoesNotTakeAnotherServers404ForTheEndOfItsSession) {
@@ -407,7 +415,7 @@ TEST_F(Lock, DoesNotCallItATimeoutWhenNobodyListensOrTheServerRefuses) {
     FakeMember full([](const FakeRequest&) { return problem(507, "quota-exceeded"); });
 
     const auto refused = lock({full.endpoint()}, "exit 0", {"--timeout", "5s"});
-    const auto nobody = lock({test::closed_endpoint()}, "exit 0", {"--timeout", "5s"});
+    const auto nobody = lock({test::closed_endpoint()}, "exit 0", {"--timeout", "1s"});
 
     EXPECT_EQ(refused.code, exit_error);
     EXPECT_THAT(refused.err, HasSubstr("quota-exceeded"));
@@ -426,7 +434,20 @@ TEST_F(Lock, WaitsInTheQueueAndSaysOnceWhoHoldsIt) {
 
     EXPECT_EQ(ran.code, exit_success);
     EXPECT_EQ(ran.err, "gavel: waiting for deploy, held by s9 (web-1)\n");
-    EXPECT_THAT(member.requests("PUT ")[1].target, EndsWith("?wait=10m"));
+    EXPECT_THAT(member.requests("PUT ")[1].target, EndsWith("?wait=10m&leave_after=2s"));
+}
+
+TEST_F(Lock, DoesNotReportAHeldLockWhenAnOutageFollowedTheLastRefusal) {
+    int attempts = 0;
+    FakeMember member([&attempts](const FakeRequest& request) -> std::optional<FakeReply> {
+        if (request.method != "PUT") return std::nullopt;
+        return ++attempts == 1 ? held() : problem(503, "no-leader", "", true);
+    });
+
+    // The refusal must arrive before the timeout, or no further request would meet the outage.
+    const auto ran = lock({member.endpoint()}, "exit 0", {"--timeout=2s", "--exit-codes=distinct"});
+
+    EXPECT_EQ(ran.code, exit_unavailable);
 }
 
 TEST_F(Lock, KeepsWaitingWithItsSessionThroughAnotherMember) {
@@ -546,7 +567,7 @@ TEST_F(Lock, TellsWhenItIsInJeopardyAndWhenItIsSafeAgain) {
     const int code = run_gavel(
         {"lock", "deploy", "--ttl", "6s", "--", "sh", "-c",
          "for i in $(seq 1500); do test -s " + file_ + " && exit; sleep 0.02; done; exit 1"},
-        {.out = out, .err = err, .endpoints = member.endpoint().url()});
+        {.out = out, .err = err, .endpoint_list = member.endpoint().url()});
 
     EXPECT_EQ(code, exit_success);
     EXPECT_THAT(
@@ -599,7 +620,7 @@ TEST_F(Lock, EndsTheCommandInTimeThoughNobodyReadsItsMessages) {
         std::ostringstream out;
         code = run_gavel({"lock", "deploy", "--ttl", "1s", "--", "sh", "-c",
                           "trap '' TERM; while :; do sleep 0.02; done"},
-                         {.out = out, .err = err, .endpoints = member.endpoint().url()});
+                         {.out = out, .err = err, .endpoint_list = member.endpoint().url()});
     }
 
     EXPECT_EQ(code, exit_lock_lost);
@@ -620,7 +641,7 @@ TEST_F(Lock, WaitsInTheQueueThoughNobodyReadsItsMessages) {
         std::ostream err(&outlet);
         std::ostringstream out;
         code = run_gavel({"lock", "deploy", "--", "true"},
-                         {.out = out, .err = err, .endpoints = member.endpoint().url()});
+                         {.out = out, .err = err, .endpoint_list = member.endpoint().url()});
     }
 
     EXPECT_EQ(code, exit_success);

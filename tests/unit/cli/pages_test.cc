@@ -29,7 +29,7 @@ std::set<std::string> long_flags(const CommandNode& command) {
     std::set<std::string> flags;
     for (const auto& option : command.options) flags.insert(option.flags.back());
     for (const auto& nested : command.commands) flags.merge(long_flags(nested));
-    if (!command.command_mark().empty()) flags.insert(std::string(command.command_mark()));
+    if (!command.details.child_mark.empty()) flags.insert(std::string(command.details.child_mark));
     return flags;
 }
 

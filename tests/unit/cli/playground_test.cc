@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "cli/exit_code.h"
+#include "cli/runner.h"
 #include "tests/unit/cli/fake_server.h"
 
 namespace gavel::cli {
@@ -41,6 +42,11 @@ std::string script(const std::string& name, const std::string& text) {
     return path;
 }
 
+int play(const Context& context, const std::string& gaveld, int members) {
+    return run_action(context,
+                      [&](const Context& own) { return run_playground(own, gaveld, members); });
+}
+
 TEST(Playground, AnnouncesTheClusterAndLeavesNothingBehind) {
     const std::string marker =
         testing::TempDir() + "gavel-playground-data" + std::to_string(::getpid());
@@ -49,9 +55,9 @@ TEST(Playground, AnnouncesTheClusterAndLeavesNothingBehind) {
                              std::filesystem::read_symlink("/proc/self/exe").string());
     std::ostringstream out;
     std::ostringstream err;
-    const Context context{.out = out, .err = err};
+    const Context context({.out = out, .err = err});
 
-    EXPECT_EQ(run_playground(context, member, 1), exit_success);
+    EXPECT_EQ(play(context, member, 1), exit_success);
 
     EXPECT_THAT(out.str(), HasSubstr("n1      http://127.0.0.1:"));
     EXPECT_THAT(out.str(), HasSubstr("\nexport GAVEL_ENDPOINTS=http://127.0.0.1:"));
@@ -66,9 +72,9 @@ TEST(Playground, SaysWhenAMemberDies) {
     const auto gaveld = script("dying", "echo starting\necho the disk is full\nexit 3\n");
     std::ostringstream out;
     std::ostringstream err;
-    const Context context{.out = out, .err = err};
+    const Context context({.out = out, .err = err});
 
-    EXPECT_EQ(run_playground(context, gaveld, 1), exit_error);
+    EXPECT_EQ(play(context, gaveld, 1), exit_error);
 
     EXPECT_THAT(err.str(), HasSubstr("exited with code 3; last log line: the disk is full"));
     EXPECT_EQ(out.str(), "");
@@ -77,9 +83,9 @@ TEST(Playground, SaysWhenAMemberDies) {
 TEST(Playground, SaysWhatItCannotRun) {
     std::ostringstream out;
     std::ostringstream err;
-    const Context context{.out = out, .err = err};
+    const Context context({.out = out, .err = err});
 
-    EXPECT_EQ(run_playground(context, "/nowhere/gaveld", 1), exit_command_not_found);
+    EXPECT_EQ(play(context, "/nowhere/gaveld", 1), exit_command_not_found);
 
     EXPECT_THAT(err.str(), HasSubstr("/nowhere/gaveld: No such file"));
 }

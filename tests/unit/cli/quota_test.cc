@@ -60,7 +60,7 @@ TEST(QuotaCommand, RemovesOne) {
         return FakeReply{.body = R"({"prefix":"","revision":9})"};
     });
 
-    EXPECT_EQ(run({"quota", "rm"}, {server.endpoint()}).out,
+    EXPECT_EQ(run({"quota", "rm", "--all"}, {server.endpoint()}).out,
               "removed the quota of everything: revision 9\n");
     EXPECT_EQ(asked, "DELETE /v1/quotas");
     EXPECT_EQ(run({"quota", "rm", "app/", "-o", "value"}, {server.endpoint()}).out, "9\n");

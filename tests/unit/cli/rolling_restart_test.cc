@@ -3,9 +3,7 @@
 #include <csignal>
 #include <sstream>
 
-#include "cli/restart/member_poller.h"
-#include "cli/restart/restart_note.h"
-#include "cli/restart/restart_ticket.h"
+#include "cli/restart/restart_steps.h"
 #include "tests/unit/cli/fake_server.h"
 
 namespace gavel::cli {
@@ -16,7 +14,11 @@ struct RestartRig {
     test::FakeServer server{
         [](const test::FakeRequest&) { return test::FakeReply{.body = R"({"id":"s7"})"}; }};
     std::ostringstream output{};
-    Context context{.out = output, .err = output, .endpoints = {server.endpoint()}};
+    Context context = [this] {
+        Context made({.out = output, .err = output});
+        made.endpoints = {server.endpoint()};
+        return made;
+    }();
     SignalQueue signals{SIGUSR1};
     MemberPoller member{context, signals};
 };
@@ -24,7 +26,7 @@ struct RestartRig {
 TEST(MemberPoller, RetriesAfterATransientFailureAndAbortsAfterARejection) {
     RestartRig rig;
     EXPECT_NO_THROW(rig.member.back_off({.status = 503}));
-    EXPECT_THROW(rig.member.back_off({.status = 403}), RestartAborted);
+    EXPECT_THROW(rig.member.back_off({.status = 403}), CommandFailure);
 }
 
 TEST(MemberPoller, ReportsAnUnchangedWaitOnlyOnce) {

@@ -6,6 +6,7 @@
 
 #include "cli/app.h"
 #include "cli/client/endpoint.h"
+#include "cli/command_failure.h"
 
 namespace gavel::cli::test {
 
@@ -14,6 +15,16 @@ struct Ran {
     std::string out{};
     std::string err{};
 };
+
+// Returns the text that `work` returns, or the message of its failure.
+template <class Work>
+std::string text_or_failure(const Work& work) {
+    try {
+        return work();
+    } catch (const CommandFailure& failure) {
+        return failure.message;
+    }
+}
 
 // The tool, in this process, against these endpoints.
 inline Ran run(std::vector<std::string> arguments, const std::vector<Endpoint>& endpoints = {},
@@ -28,7 +39,7 @@ inline Ran run(std::vector<std::string> arguments, const std::vector<Endpoint>& 
                                            .out_is_terminal = terminal,
                                            .err_is_terminal = terminal,
                                            .no_color = no_color,
-                                           .endpoints = list,
+                                           .endpoint_list = list,
                                            .held_lock = held_lock,
                                            .held_token = held_token,
                                            .held_session = held_session});

@@ -7,9 +7,8 @@
 #include <string>
 
 #include "cli/client/client.h"
-#include "cli/client/jwt_file.h"
-#include "cli/client/sign_in_cache.h"
-#include "cli/client/target.h"
+#include "cli/client/credentials.h"
+#include "cli/client/destination.h"
 #include "cli/exit_code.h"
 #include "tests/support/scratch_file.h"
 #include "tests/unit/cli/fake_server.h"
@@ -81,9 +80,7 @@ std::string jwt_or_error(const std::string& saved) {
 
 TEST(JwtFile, IsReadAsEditorsSaveIt) {
     const std::string text = ' ' + sample_jwt() + " \r\n";
-    std::string wide = "\xFF\xFE";
-    for (const char each : text) wide += {each, '\0'};
-    for (const std::string& saved : {sample_jwt(), text, "\xEF\xBB\xBF" + text, wide})
+    for (const std::string& saved : {sample_jwt(), text, "\xEF\xBB\xBF" + text})
         EXPECT_EQ(jwt_or_error(saved), sample_jwt());
 }
 
@@ -92,6 +89,8 @@ TEST(JwtFile, NamesItsDefectButNotItsContent) {
     const std::string two_jwts = jwt + '\n' + jwt;
     for (const auto& [saved, words] : std::vector<std::pair<std::string, std::string>>{
              {"\n", "is empty"},
+             {"\xFF\xFE" + jwt, "is not UTF-8 text"},
+             {jwt + '\0', "is not UTF-8 text"},
              {two_jwts, "exactly one JWT"},
              {"Bearer " + jwt, "exactly one JWT"},
              {tls::make_token(), "use --token-file"},
@@ -124,11 +123,12 @@ std::string credential_of(const std::string& settings, const TlsFiles& flags,
                           const TlsFiles& variables) {
     const ScratchFile file(
         settings.empty() ? "" : "default='a'\n[clusters.a]\nendpoints='h'\n" + settings);
-    const auto found =
-        find_destination({.tls = flags}, {.tls = variables}, {.clusters_file = file.path()});
-    if (!found) return found.error().text;
-    Credentials& credentials = *found->endpoints.front().credentials;
-    return (credentials.sign_in() != nullptr ? "jwt:" : "") + credentials.token().path();
+    return test::text_or_failure([&] {
+        const auto found =
+            find_destination({.tls = flags}, {.tls = variables}, {.clusters_file = file.path()});
+        Credentials& credentials = *found.endpoints.front().credentials;
+        return (credentials.sign_in() != nullptr ? "jwt:" : "") + credentials.token().path();
+    });
 }
 
 TEST(JwtOption, AFlagOfEitherKindOverridesTheVariablesAndTheNamedCluster) {

@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "cli/doctor/restart_diagnosis.h"
+#include "cli/doctor/procedure_diagnosis.h"
 #include "cli/survey/stop_safety.h"
 #include "tests/support/alarms.h"
 #include "tests/unit/cli/surveyed.h"
@@ -15,10 +15,7 @@ using testing::IsEmpty;
 // Returns n1's view of a cluster whose states were all verified at slot 100.
 Asked compared_view(std::size_t members = 3) {
     Asked view = test::healthy(members).asked.front();
-    for (KnownMember& member : view.members) {
-        member.newest_level = 3;
-        member.compared = 100;
-    }
+    for (KnownMember& member : view.members) member.compared = 100;
     return view;
 }
 
@@ -35,14 +32,6 @@ TEST(StopBlockers, CountNoComparisonFromBeforeTheLockWasAcquired) {
 
     EXPECT_THAT(find_stop_blockers(view, 1, 100),
                 ElementsAre("n3 has not had its state verified yet"));
-}
-
-TEST(StopBlockers, NeedNoComparisonWithAMemberAtLevel1) {
-    Asked view = compared_view();
-    view.members[2].compared = 0;
-    view.members[2].newest_level = 1;
-
-    EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
 TEST(StopBlockers, NameEachVoterThatIsUnhealthy) {

@@ -1,11 +1,11 @@
-#include "cli/client/target.h"
+#include "cli/client/destination.h"
 
 #include <gmock/gmock.h>
 
 #include <string>
 
-#include "cli/client/named_clusters.h"
 #include "tests/support/scratch_file.h"
+#include "tests/unit/cli/run.h"
 
 namespace gavel::cli {
 namespace {
@@ -25,11 +25,15 @@ cert-key = "me.key"
 // Returns the endpoints separated by spaces, or the error.
 std::string chosen_by(const std::string& text, const Target& flags, const Target& variables = {}) {
     const gavel::test::ScratchFile file(text);
-    const auto found = find_destination(flags, variables, {.clusters_file = file.path()});
-    if (!found) return found.error().text;
-    std::string all;
-    for (const Endpoint& each : found->endpoints) all += (all.empty() ? "" : " ") + each.url();
-    return all;
+    try {
+        std::string all;
+        for (const Endpoint& each :
+             find_destination(flags, variables, {.clusters_file = file.path()}).endpoints)
+            all += (all.empty() ? "" : " ") + each.url();
+        return all;
+    } catch (const CommandFailure& failure) {
+        return failure.message;
+    }
 }
 
 TEST(Target, FlagsWinOverVariablesAndThoseOverTheDefault) {
@@ -61,8 +65,9 @@ TEST(Target, AnEndpointNeedsNoValidFile) {
 TEST(Target, AnUnknownNameListsTheKnownOnes) {
     EXPECT_THAT(chosen_by(two_clusters, {.cluster = "Prod"}),
                 HasSubstr("; defined clusters: lab, prod"));
-    EXPECT_THAT(find_destination({.cluster = "a"}, {}, {}).error().text,
-                HasSubstr("HOME or XDG_CONFIG_HOME must be set"));
+    EXPECT_THAT(
+        test::text_or_failure([] { return find_destination({.cluster = "a"}, {}, {}).cluster; }),
+        HasSubstr("HOME or XDG_CONFIG_HOME must be set"));
 }
 
 TEST(Target, TheWorkingDirectoryChoosesNoFile) {
@@ -74,7 +79,7 @@ TEST(Target, TheWorkingDirectoryChoosesNoFile) {
 TEST(NamedClusters, PathsCountFromTheFileAndFromHome) {
     const gavel::test::ScratchFile file(two_clusters);
     const std::string& path = file.path();
-    const TlsFiles files = read_named_clusters(path, "/h")->by_name.at("prod").tls;
+    const TlsFiles files = read_named_clusters(path, "/h").by_name.at("prod").tls;
     EXPECT_EQ(files.authorities, "/ca.crt");
     EXPECT_EQ(files.certificate, "/h/me.crt");
     EXPECT_EQ(files.key, path.substr(0, path.rfind('/')) + "/me.key");
@@ -82,9 +87,7 @@ TEST(NamedClusters, PathsCountFromTheFileAndFromHome) {
 
 TEST(NamedClusters, AreReadAsEditorsSaveThem) {
     const std::string text = "[clusters.a]\r\n\tendpoints = [ ' h ' ]  \r\n";
-    std::string wide = "\xFF\xFE";
-    for (const char each : text) wide += {each, '\0'};
-    for (const std::string& saved : {text, "\xEF\xBB\xBF" + text, wide}) {
+    for (const std::string& saved : {text, "\xEF\xBB\xBF" + text}) {
         EXPECT_EQ(chosen_by(saved, {.cluster = "a"}), "http://h:7400");
     }
 }
@@ -92,6 +95,7 @@ TEST(NamedClusters, AreReadAsEditorsSaveThem) {
 TEST(NamedClusters, AMistakeIsNamedWithItsLine) {
     const std::string sound = "[clusters.a]\nendpoints = 'h'\n";
     for (const auto& [text, words] : std::vector<std::pair<std::string, std::string>>{
+             {"\xFF\xFE" + sound, "is not UTF-8 text"},
              {sound + "CA = 'x'", ":3: 'CA' is not a valid setting here; did you mean 'ca'?"},
              {sound + "default = 'a'", ":3: default must come before"},
              {sound + "ca = 1", ":3: ca must be a file name"},

@@ -1,4 +1,4 @@
-#include "cli/output/terminal_filter.h"
+#include "cli/output/streams.h"
 
 #include <gmock/gmock.h>
 

@@ -176,7 +176,9 @@ TEST(Top, TakesNoListOfAnotherMemberForThatOfTheOneThatAnswered) {
             return R"({"role":"voter","member_id":)" + std::to_string(id) + R"(,"last_contact":")" +
                    contact + "\"}";
         };
-        return FakeReply{.body = R"({"members":[)" + entry(1, is_own ? "0s" : "9s") + ',' +
+        const std::string owner = is_own ? "1" : "2";
+        return FakeReply{.body = R"({"member_id":)" + owner + R"(,"members":[)" +
+                                 entry(1, is_own ? "0s" : "9s") + ',' +
                                  entry(2, is_own ? "9s" : "0s") + ',' +
                                  entry(3, is_own ? "9s" : "5ms") + "]}"};
     });

@@ -26,7 +26,7 @@ TEST(WatchLimits, DoubleTheSilenceOnceEveryEndpointHasTimedOutWhileCatchingUp) {
     time_out_while_catching_up(limits, 1);
     EXPECT_EQ(limits.silence(), 2 * WatchLimits::shortest);
     time_out_while_catching_up(limits, 1'000);
-    EXPECT_EQ(limits.silence(), WatchLimits::silence_without_heartbeat);
+    EXPECT_EQ(limits.silence(), WatchLimits::longest_silence);
     EXPECT_EQ(limits.opening(), WatchLimits::shortest);
 }
 

@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "cli/exit_code.h"
-#include "cli/output/output_buffer.h"
+#include "cli/output/streams.h"
 #include "cli/process/signals.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/full_pipe.h"
@@ -65,7 +65,7 @@ TEST_F(Watch, PrintsOneLineForEachChange) {
               "5  put  app/a  one\n6  delete  app/a\n"
               "7  lock  deploy  acquired by s1, fencing token 7\n");
     EXPECT_EQ(server.requests()[0].target,
-              "/v1/watch?prefix=app/&locks=deploy&since=4&heartbeat=1s");
+              "/v1/watch?prefix=app/&locks=deploy&since=4&heartbeat=1s&values=base64");
     EXPECT_EQ(server.requests()[0].headers.at("accept"), "text/event-stream");
 }
 
@@ -73,7 +73,7 @@ TEST_F(Watch, PrintsJsonWithTheKindOfChange) {
     FakeServer server([](const FakeRequest&) { return stream(put_event(5, "a", "one")); });
 
     EXPECT_EQ(run({"watch", "--key", "a", "--count", "1", "-o", "jsonl"}, {server.endpoint()}).out,
-              "{\"event\":\"put\",\"key\":\"a\",\"revision\":5,\"value\":\"one\"}\n");
+              "{\"event\":\"put\",\"id\":\"5.c1a2b3c4\",\"key\":\"a\",\"revision\":5,\"value\":\"one\"}\n");
     EXPECT_EQ(run({"watch", "--key", "a", "--count", "1", "-o", "value"}, {server.endpoint()}).out,
               "one\n");
 }
@@ -146,30 +146,14 @@ TEST_F(Watch, ReportsNoOutageForAQuickFailover) {
     EXPECT_EQ(ran.err, "");
 }
 
-TEST_F(Watch, OmitsTheHeartbeatOnlyForAMemberThatRejectsIt) {
-    FakeServer older([](const FakeRequest& request) {
-        return request.target.find("heartbeat") == std::string::npos
-                   ? stream(put_event(5, "a", "one"))
-                   : problem(400, "unknown-parameter");
-    });
-    FakeServer newer([](const FakeRequest&) { return stream(put_event(6, "a", "two")); });
-
-    const auto ran =
-        run({"watch", "a", "--count", "2", "-o", "value"}, {older.endpoint(), newer.endpoint()});
-
-    EXPECT_EQ(ran.out, "one\ntwo\n");
-    EXPECT_EQ(ran.err, "");
-    EXPECT_EQ(newer.requests().at(0).target, "/v1/watch?prefix=a&heartbeat=1s");
-}
-
-TEST_F(Watch, EndsWhenTheRequestIsInvalidWithoutTheHeartbeatToo) {
+TEST_F(Watch, EndsWhenTheRequestIsInvalid) {
     FakeServer server([](const FakeRequest&) { return problem(400, "bad-name"); });
 
     const auto ran = run({"watch", "a"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
     EXPECT_THAT(ran.err, HasSubstr("bad-name"));
-    EXPECT_EQ(server.requests().size(), 2U);
+    EXPECT_EQ(server.requests().size(), 1U);
 }
 
 TEST_F(Watch, RetriesARejectedTokenOnlyIfTheTokenFileHasWorked) {
@@ -210,7 +194,7 @@ TEST_F(Watch, DoesNotSendSinceAgainOnceItHasAPosition) {
 
     run({"watch", "a", "--since", "4", "--count", "2"}, {server.endpoint()});
 
-    EXPECT_EQ(server.requests()[1].target, "/v1/watch?prefix=a&heartbeat=1s");
+    EXPECT_EQ(server.requests()[1].target, "/v1/watch?prefix=a&heartbeat=1s&values=base64");
     EXPECT_EQ(server.requests()[1].headers.at("last-event-id"), "5.c1a2b3c4");
 }
 
@@ -224,7 +208,7 @@ TEST_F(Watch, BeginsWhereItIsToldOrNotAtAll) {
 
     EXPECT_EQ(ran.code, exit_error);
     EXPECT_THAT(ran.err, HasSubstr("other-cluster"));
-    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=a&since=9000.0badcafe&heartbeat=1s");
+    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=a&since=9000.0badcafe&heartbeat=1s&values=base64");
     EXPECT_EQ(run({"watch", "a", "--since", "x"}, {server.endpoint()}).code, exit_usage);
 }
 
@@ -258,7 +242,7 @@ TEST_F(Watch, ShowsChangesOfTheMembers) {
     const auto ran = run({"watch", "--members", "--count", "1"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out, "7  member  n4  added, learner, effective at slot 519\n");
-    EXPECT_EQ(server.requests()[0].target, "/v1/watch?members=true&heartbeat=1s");
+    EXPECT_EQ(server.requests()[0].target, "/v1/watch?members=true&heartbeat=1s&values=base64");
 }
 
 std::string there(int revision, const std::string& key, const std::string& value) {
@@ -287,13 +271,13 @@ TEST_F(Watch, ShowsFirstWhatIsThere) {
         ran.out,
         "9  existing  a  x\n2  existing  b  y\n4  existing  l  acquired by s1, fencing token 4\n"
         "10  delete  a\n11  put  b  z\n");
-    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=&locks=&snapshot=true&heartbeat=1s");
+    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=&locks=&snapshot=true&heartbeat=1s&values=base64");
     EXPECT_EQ(run({"watch", "", "--snapshot", "--since", "3"}, {server.endpoint()}).code,
               exit_usage);
     EXPECT_THAT(run({"watch", "", "--locks", "", "--snapshot", "--count", "5", "-o", "jsonl"},
                     {server.endpoint()})
                     .out,
-                HasSubstr("\n{\"event\":\"bookmark\",\"revision\":10,\"snapshot\":true}\n"));
+                HasSubstr("\n{\"event\":\"bookmark\",\"id\":\"10.c1a2b3c4\",\"revision\":10,\"snapshot\":true}\n"));
 }
 
 TEST_F(Watch, ShowsNothingTwiceOfASnapshotThatBroke) {
@@ -334,7 +318,7 @@ TEST_F(Watch, BeginsAnewWhenTheSnapshotBehindAResetBreaks) {
 
     EXPECT_EQ(ran.out,
               "1  existing  a  x\n80  existing  b  y\n81  existing  c  z\n91  delete  a\n");
-    EXPECT_EQ(server.requests().at(2).target, "/v1/watch?prefix=&snapshot=true&heartbeat=1s");
+    EXPECT_EQ(server.requests().at(2).target, "/v1/watch?prefix=&snapshot=true&heartbeat=1s&values=base64");
 }
 
 TEST_F(Watch, ShowsBehindAResetWhatChangedAndWhatWentMeanwhile) {
@@ -400,7 +384,7 @@ TEST_F(Watch, TellsProgramsThatChangesAreMissing) {
 
     EXPECT_EQ(run({"watch", "a", "--count", "1", "-o", "jsonl"}, {server.endpoint()}).out,
               "{\"event\":\"reset\",\"reason\":\"compacted\",\"revision\":50}\n"
-              "{\"event\":\"put\",\"key\":\"a\",\"revision\":51,\"value\":\"x\"}\n");
+              "{\"event\":\"put\",\"id\":\"51.c1a2b3c4\",\"key\":\"a\",\"revision\":51,\"value\":\"x\"}\n");
     EXPECT_EQ(run({"watch", "a", "--count", "1", "-o", "value"}, {server.endpoint()}).out, "x\n");
 
     const auto ran = run({"watch", "a", "--count", "1", "--exec", "sh", "-c",
@@ -501,8 +485,8 @@ TEST_F(Watch, EndsWhenItsOutputCannotBeWritten) {
     std::ostream full(nullptr);
     std::ostringstream err;
 
-    const int code =
-        run_gavel({"watch", ""}, {.out = full, .err = err, .endpoints = server.endpoint().url()});
+    const int code = run_gavel({"watch", ""},
+                               {.out = full, .err = err, .endpoint_list = server.endpoint().url()});
 
     EXPECT_EQ(code, exit_error);
     EXPECT_EQ(err.str(), "gavel: cannot write to standard output\n");
@@ -524,7 +508,7 @@ TEST_F(Watch, EndsWithASignalThoughNobodyReadsItsOutput) {
             ::kill(::getpid(), SIGTERM);
         });
         code = run_gavel({"watch", ""},
-                         {.out = out, .err = err, .endpoints = server.endpoint().url()});
+                         {.out = out, .err = err, .endpoint_list = server.endpoint().url()});
         impatient.join();
     }
 
@@ -584,8 +568,8 @@ TEST_F(Watch, GivesItsCommandTheEventOnStandardInput) {
 
     EXPECT_EQ(ran.code, exit_success);
     EXPECT_EQ(said(),
-              "{\"event\":\"put\",\"key\":\"a\",\"revision\":5,\"value\":\"one\"}\n"
-              "{\"change\":\"acquired\",\"event\":\"lock\",\"lock\":\"deploy\",\"revision\":7,"
+              "{\"event\":\"put\",\"id\":\"5.c1a2b3c4\",\"key\":\"a\",\"revision\":5,\"value\":\"one\"}\n"
+              "{\"change\":\"acquired\",\"event\":\"lock\",\"id\":\"7\",\"lock\":\"deploy\",\"revision\":7,"
               "\"session\":\"s1\",\"token\":7}\n");
 }
 
@@ -615,7 +599,7 @@ TEST_F(Watch, LetsItsCommandReadAllOfALargeValueOrNothing) {
             {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_success) << ran.err;
-    const auto line = std::string(R"({"event":"put","key":"a","revision":5,"value":""})").size();
+    const auto line = std::string(R"({"event":"put","id":"5.c1a2b3c4","key":"a","revision":5,"value":""})").size();
     EXPECT_EQ(said(), std::to_string(value.size() + line + 1) + "\nunread\n");
 }
 
@@ -649,6 +633,91 @@ TEST_F(Watch, TellsItsCommandWhatTheEventHasAndNothingOfAnother) {
               "member,promoted,n4,,,,4,s99\n"
               "put,put,a,,,s2,,s99\n"
               "delete,delete,a,,,,,s99\n");
+}
+
+std::string unfinished(int revision, const std::string& key) {
+    return "event: put\ndata: {\"revision\":" + std::to_string(revision) + ",\"key\":\"" + key +
+           "\",\"value\":\"x\"}\n\n";
+}
+
+constexpr const char* record_run = "echo $GAVEL_EVENT,$GAVEL_KEY,$GAVEL_REVISION,$(wc -l) >> $0";
+
+TEST_F(Watch, RunsTheCommandOnceForATransactionThatArrivesInPieces) {
+    int streams = 0;
+    FakeServer server([&streams](const FakeRequest&) {
+        if (++streams == 1) return stream(put_event(5, "a", "x") + unfinished(6, "a"));
+        if (streams == 2) return stream("event: bookmark\ndata: {}\nid: 5.c1a2b3c4\n\n");
+        return stream(unfinished(6, "a") + unfinished(6, "b") + put_event(6, "c", "x"));
+    });
+
+    run({"watch", "", "--count", "2", "--exec", "--", "sh", "-c", record_run, file_},
+        {server.endpoint()});
+
+    EXPECT_EQ(said(), "put,a,5,1\nbatch,,6,3\n");
+}
+
+TEST_F(Watch, DropsHalfATransactionWhoseRestWasMissed) {
+    int streams = 0;
+    FakeServer server([&streams](const FakeRequest&) {
+        if (++streams == 1) return stream(put_event(5, "a", "x") + unfinished(6, "b"));
+        return stream("event: reset\ndata: {\"revision\":50}\nid: 50\n\n" + put_event(51, "c", "x"));
+    });
+
+    run({"watch", "", "--count", "3", "--exec", "sh", "-c", record_run, file_}, {server.endpoint()});
+
+    EXPECT_EQ(said(), "put,a,5,1\nreset,,50,1\nput,c,51,1\n");
+}
+
+TEST_F(Watch, RunsTheCommandOnceForASnapshotUnlessAskedForEachEvent) {
+    FakeServer server([](const FakeRequest&) {
+        return stream(there(2, "a", "x") + there(1, "b", "y") + closed(6));
+    });
+
+    run({"watch", "", "--snapshot", "--count=1", "--exec", "sh", "-c", record_run, file_},
+        {server.endpoint()});
+    run({"watch", "", "--snapshot", "--count=1", "--per-event", "--exec", "sh", "-c", record_run, file_},
+        {server.endpoint()});
+
+    EXPECT_EQ(said(), "batch,,6,2\nput,a,2,1\nput,b,1,1\n");
+}
+
+TEST_F(Watch, RunsTheCommandForAnEmptyTreeButNotForAMissingKey) {
+    FakeServer server([](const FakeRequest&) { return stream(closed(6) + put_event(7, "a/b", "x")); });
+
+    for (const auto* watched : {"a/", "--key=a/b"}) {
+        run({"watch", watched, "--snapshot", "--count=1", "--exec", "sh", "-c", record_run, file_},
+            {server.endpoint()});
+    }
+
+    EXPECT_EQ(said(), "batch,,6,0\nput,a/b,7,1\nput,a/b,7,1\n");
+}
+
+TEST_F(Watch, CountsToTheEndOfARevisionAndPrintsItsIdThere) {
+    FakeServer server([](const FakeRequest&) {
+        return stream(unfinished(6, "a") + put_event(6, "b", "x") + put_event(7, "c", "x"));
+    });
+
+    EXPECT_EQ(run({"watch", "", "--count", "1", "-o", "jsonl"}, {server.endpoint()}).out,
+              R"({"event":"put","key":"a","revision":6,"value":"x"})"
+              "\n"
+              R"({"event":"put","id":"6.c1a2b3c4","key":"b","revision":6,"value":"x"})"
+              "\n");
+}
+
+TEST_F(Watch, SaysOnceThatAnOlderMemberCannotSendExactJson) {
+    FakeServer older([](const FakeRequest& request) {
+        if (request.target.ends_with("values=base64")) return problem(400, "bad-parameter");
+        return stream(
+            "event: put\nid: 5\ndata: "
+            R"({"revision":5,"key":"a","value":[ 1 ],"content_type":"application/json"})"
+            "\n\n");
+    });
+
+    const auto ran = run({"watch", "a", "--count", "1", "-o", "value"}, {older.endpoint()});
+
+    EXPECT_EQ(ran.out, "[1]\n");
+    EXPECT_THAT(ran.err, HasSubstr(older.endpoint().url()));
+    EXPECT_EQ(older.requests().at(1).target, "/v1/watch?prefix=a&heartbeat=1s");
 }
 
 TEST_F(Watch, PassesASignalOnToTheCommand) {

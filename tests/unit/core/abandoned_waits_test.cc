@@ -1,9 +1,8 @@
-#include "core/requests/abandoned_waits.h"
-
 #include <gmock/gmock.h>
 
 #include <memory>
 
+#include "core/requests/lock_waits.h"
 #include "tests/unit/core/core_cluster.h"
 
 namespace gavel::core {

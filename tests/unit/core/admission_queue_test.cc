@@ -4,7 +4,6 @@
 
 #include <memory>
 
-#include "core/requests/cost.h"
 #include "tests/unit/core/core_cluster.h"
 
 namespace gavel::core {
@@ -248,7 +247,7 @@ TEST(Cost, CountsTheStateThatAShortCommandTouches) {
     CoreCluster cluster(1);
     const auto& state = cluster.core(cluster.leader()).machine();
     const auto is_expensive = [&](const statemachine::Command& command) {
-        return AdmissionQueue({}).is_expensive(cost_of(command, state));
+        return AdmissionQueue({}).is_expensive(state.cost_of(command));
     };
     for (int i = 0; i < 20; ++i) cluster.submit(1, put("many/" + std::to_string(i), "v"));
     cluster.submit(1, put("few/large", std::string(10'000, 'v')));
@@ -271,8 +270,8 @@ TEST(Cost, CountsTheNamesOfACertificateThatEachWaitKeeps) {
     const statemachine::Caller caller{.by = statemachine::Caller::By::certificate,
                                       .names = std::vector(16, std::string(256, 'n'))};
 
-    EXPECT_EQ(cost_of(both, state), 0U);
-    EXPECT_EQ(cost_of(both, state, caller), 2U * 16 * 256);
+    EXPECT_EQ(state.cost_of(both), 0U);
+    EXPECT_EQ(state.cost_of(both, caller), 2U * (16 * 256 + 1));
 }
 
 }  // namespace

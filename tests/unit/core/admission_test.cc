@@ -63,6 +63,13 @@ TEST_F(Admission, HearsAStrangerWithoutRememberingIt) {
     EXPECT_TRUE(others.known().empty());
 }
 
+TEST_F(Admission, StillKnowsAMembersDirectoryAfterItHasLostTheStateWithThatMember) {
+    admit(hello(2, 12), globals, false, others);
+
+    EXPECT_FALSE(admit(hello(2, 12), Globals{}, false, others));
+    EXPECT_TRUE(admit(hello(2, 13), Globals{}, false, others));
+}
+
 TEST_F(Admission, BelievesAFarewellOfAMemberThatIsKnownAlone) {
     admit(hello(2, 12), globals, false, others);
     EXPECT_FALSE(is_believed(farewell(2), globals, others)) << "it may know another directory";

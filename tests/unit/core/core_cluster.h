@@ -21,6 +21,9 @@ namespace gavel::core {
 using paxos::MemberId;
 using paxos::Tick;
 
+// The members in `old` support only this level.
+inline constexpr statemachine::FormatLevel previous_level = statemachine::oldest_served_level;
+
 // A few cores in one thread, with a network that loses nothing and disks that are at once durable.
 // What faults do is the simulator's business; here is what the core answers when all goes well, and
 // when a member is simply not there.
@@ -29,7 +32,8 @@ public:
     explicit CoreCluster(std::uint16_t size, paxos::LearnerMode learner_mode = {},
                          const Core::Limits& limits = {}, const std::set<std::uint16_t>& old = {},
                          const statemachine::Limits& state_limits = {},
-                         statemachine::FormatLevel newest = statemachine::newest_level) {
+                         statemachine::FormatLevel newest = statemachine::newest_level,
+                         std::optional<statemachine::FormatLevel> marked = {}) {
         for (std::uint16_t id = 1; id <= size; ++id) {
             members_.push_back({.id = id, .name = "n" + std::to_string(id)});
         }
@@ -38,7 +42,8 @@ public:
                                 .boot = 1,
                                 .seed = id,
                                 .protocol = {.learner_mode = learner_mode},
-                                .newest_level = old.contains(id) ? 1 : newest,
+                                .newest_level = old.contains(id) ? previous_level : newest,
+                                .marked = old.empty() ? marked.value_or(newest) : previous_level,
                                 .limits = limits};
             cores_[{id}] =
                 std::make_unique<Core>(config, statemachine::Machine(state_limits, 8, members_),
@@ -50,11 +55,12 @@ public:
     void kill(std::uint16_t id) { cores_.erase({id}); }
     // Nothing it says arrives, and nothing reaches it.
     void cut_off(std::uint16_t id) { cut_off_.insert({id}); }
+    void reconnect(std::uint16_t id) { cut_off_.erase({id}); }
     // A newcomer with an empty directory.
     void start(std::uint16_t id) { start(id, statemachine::Machine({}, 8, members_)); }
     // One that has got this state by a snapshot.
     void start(std::uint16_t id, statemachine::Machine machine) {
-        Core::Config config{.self = {id}, .boot = 1, .seed = id};
+        Core::Config config{.self = {id}, .boot = 1, .seed = id, .marked = previous_level};
         cores_[{id}] = std::make_unique<Core>(config, std::move(machine), paxos::Durable{}, now_,
                                               wall_ + clock_errors[id]);
     }
@@ -185,7 +191,7 @@ public:
     std::set<std::uint16_t> cut_link;  // These two do not hear each other.
     // While it is set, forwarded commands are counted here and never executed.
     std::optional<std::size_t> held_forwards{};
-    bool marks = true;  // Else the level cannot rise.
+    bool marks = true;  // Else no upgrade that an operator begins can complete.
     std::map<std::uint16_t, statemachine::DurationMs> clock_errors;
 
 private:

@@ -319,6 +319,21 @@ TEST(CoreLocks, SendsOffNoAcquireWhoseClientLeftWhileThereWasNoLeader) {
         cluster.submit(1, statemachine::AcquireLock{.name = "l", .ttl = 60'000})));
 }
 
+TEST(CoreLocks, AcceptsWaitsAgainAsSoonAsItHasALeader) {
+    Cluster cluster(3);
+    const auto follower = cluster.follower();
+    const Core& core = cluster.core(follower);
+    cluster.cut_off(follower);
+    cluster.run_for(2 * Core::cut_off_ms);
+    ASSERT_TRUE(core.is_cut_off());
+
+    cluster.reconnect(follower);
+    for (int step = 0; step < 500 && !core.serves(); ++step) cluster.run_for(10);
+
+    ASSERT_TRUE(core.serves());
+    EXPECT_FALSE(core.is_cut_off());
+}
+
 TEST(CoreLocks, SendsNoAcquireAgainWhoseClientHasLeft) {
     Cluster cluster(3);
     const auto follower = cluster.follower();

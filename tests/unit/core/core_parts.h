@@ -32,7 +32,7 @@ protected:
         elect(peer2, paxos::HandOver{{1, peer2}});
         ASSERT_TRUE(context.leads());
         context.term.begin(context.replica.ballot(), context.now);
-        context.term.establish(0, context.now);
+        context.term.establish(context.now);
         timers.start();
     }
 
@@ -79,8 +79,7 @@ protected:
     CoreLimits& limits = context.config.limits;
     Turn turn;
     ClusterClock cluster_clock{context.self(), context.now, 0};
-    FormatUpgrade upgrade{{.self = {1}, .newest = statemachine::newest_level, .marked = 1},
-                          context.now};
+    FormatUpgrade upgrade{{.self = {1}, .newest = statemachine::newest_level, .marked = 1}};
     PeerHealth peers{context};
     StateComparison comparison{context, peers, upgrade, turn, {}};
     SnapshotTransfer snapshots{context, peers, turn};

@@ -1,5 +1,3 @@
-#include "core/state/dirty_rows.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
@@ -8,6 +6,7 @@
 
 #include "base/prng.h"
 #include "core/state/row_room.h"
+#include "core/state/unwritten_state.h"
 #include "statemachine/limits.h"
 
 namespace gavel::core {
@@ -31,9 +30,7 @@ TEST(DirtyRows, KeepTheLatestValueOfEachRowAndDropTransientHistory) {
             expected[row.key] = row.value;
             if (is_transient) expected.erase(row.key);
             dirty.mark(std::move(row));
-            if (prng.chance(3)) dirty.merge_latest();
         }
-        dirty.merge_latest();
 
         std::uint64_t bytes = dirty.bytes();
         ASSERT_EQ(dirty.size(), expected.size());

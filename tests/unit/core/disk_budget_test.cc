@@ -1,6 +1,6 @@
-#include "core/policy/disk_budget.h"
-
 #include <gtest/gtest.h>
+
+#include "core/policy/disk_policy.h"
 
 namespace gavel::core {
 namespace {

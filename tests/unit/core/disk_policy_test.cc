@@ -97,8 +97,7 @@ TEST_F(DiskPolicyTest, FollowsAVolumeThatFillsAndIsFreedAgain) {
     EXPECT_TRUE(status().ready);
 
     disk.state_waits_for_space = true;
-    EXPECT_TRUE(policy.tick(disk).became_full());
-    EXPECT_FALSE(policy.tick(disk).became_full());
+    EXPECT_EQ(tick(), DiskState::full);
 
     disk.state_waits_for_space = false;
     use_of_1000_mib(10);
@@ -148,26 +147,6 @@ TEST_F(DiskPolicyTest, ReportsOnceThatAFullMemberHasFallenBehind) {
     EXPECT_TRUE(condition().is_left_behind);
 }
 
-TEST_F(DiskPolicyTest, GoesOnInTheLogWhileOnlyTheStatesReserveFails) {
-    disk.state_waits_for_space = disk.state_reserve_fails = true;
-    EXPECT_EQ(tick(), DiskState::full_for_state);
-    EXPECT_EQ(decide().volume, VolumeState::short_of_room);
-    EXPECT_FALSE(drops(accept_of(101)));
-
-    disk.state_reserve_fails = false;
-    EXPECT_EQ(tick(), DiskState::full_for_state) << "the commit has yet to end";
-
-    disk.log_is_nearly_full = true;
-    EXPECT_EQ(tick(), DiskState::full);
-}
-
-TEST_F(DiskPolicyTest, StopsGoingOnInTheLogWhenTooMuchIsUnwritten) {
-    disk.state_waits_for_space = disk.state_reserve_fails = true;
-    set_unwritten(limits.unwritten_weight + 1);
-
-    EXPECT_EQ(tick(), DiskState::full);
-}
-
 TEST_F(DiskPolicyTest, CountsAsFullForFiveSecondsAfterAPeersStartFoundNoSpace) {
     policy.on_peer_start_written(false, disk.now);
     EXPECT_EQ(tick(4'999), DiskState::full);
@@ -212,17 +191,6 @@ TEST_F(DiskPolicyTest, CountsReplayedCommandsUntilTheirCommitHasEnded) {
 
     disk.durable = 100;
     EXPECT_EQ(policy.unwritten_weight(disk), 5U);
-}
-
-TEST_F(DiskPolicyTest, ReservesSpaceForTheCommitInProgressAndForTheNext) {
-    disk.core = CoreObservation{.dirty_bytes = 9'000, .unwritten_cost = 1'000};
-    policy.on_commit_begun(disk);
-    set_unwritten(40);
-
-    disk.state_is_idle = false;
-    EXPECT_EQ(policy.bytes_to_reserve(disk), 3'040U);
-    disk.state_is_idle = true;
-    EXPECT_EQ(policy.bytes_to_reserve(disk), 40U);
 }
 
 TEST_F(DiskPolicyTest, AcceptsOnlyTheNextValueIntoAFullLogThatCannotBeTruncated) {
@@ -297,6 +265,79 @@ TEST_F(DiskPolicyTest, RejectsGrowthAtHalfOfTheSizeLimitAndWarnsBefore) {
     EXPECT_TRUE(policy.needs_state_size(disk)) << "only a commit can end the rejection";
 }
 
+TEST_F(DiskPolicyTest, ShedsKeyHistoryForAVolumeThatCausesRejections) {
+    use_of_1000_mib(260);
+    counts.version_bytes = 100 * mib;
+    tick();
+    EXPECT_EQ(decide(true).excess_history, 0U) << "the others have space";
+
+    const std::uint64_t excess = decide(false).excess_history;
+    EXPECT_GT(excess, 10 * mib);
+    EXPECT_LT(excess, 20 * mib);
+    counts.version_bytes -= excess;
+    EXPECT_EQ(decide(false).excess_history, 0U) << "only a commit shows what was freed";
+
+    ++disk.durable;
+    EXPECT_EQ(decide(false).excess_history, excess);
+    use_of_1000_mib(249);
+    EXPECT_EQ(decide(false).excess_history, 0U);
+}
+
+TEST_F(DiskPolicyTest, ShedsKeyHistoryForTheSizeLimit) {
+    disk.budget.state_map_bytes = 640 * mib;
+    disk.budget.state_bytes = 330 * mib;
+    counts.version_bytes = 100 * mib;
+
+    EXPECT_EQ(decide().excess_history, 20 * mib);
+}
+
+TEST_F(DiskPolicyTest, ShedsNoMoreKeyHistoryThanTheMemoryRequires) {
+    policy.memory().observe({{MemoryLimit::Source::cgroup, 256 * mib}});  // The share is 80 MiB.
+    counts.memory = {.total = 84 * mib - 1, .key_history = 40 * mib};
+    counts.version_bytes = 20 * mib;
+
+    EXPECT_EQ(decide().excess_history, 2 * mib);
+}
+
+TEST_F(DiskPolicyTest, RejectsGrowthAsSoonAsLocksFillTheMemoryWithoutWaitingForACommit) {
+    CoreCluster cluster(1);
+    Core& core = cluster.core(cluster.leader());
+    policy.memory().observe({{MemoryLimit::Source::cgroup, 32 * mib}});  // The share is 4 MiB.
+    const auto acquire = [&](int number) {
+        statemachine::AcquireLocks several{.details = {'"' + std::string(4'000, 'm') + '"'},
+                                           .ttl = 60'000};
+        for (int i = 0; i < 64; ++i) several.locks.push_back({std::to_string(number * 64 + i)});
+        policy.steer(core, disk);
+        return cluster.submit(1, std::move(several));
+    };
+
+    int granted = 0;
+    while (granted < 32 && cluster.outcome<statemachine::LockGranted>(acquire(granted))) ++granted;
+
+    EXPECT_THAT(granted, testing::AllOf(testing::Ge(8), testing::Le(16)));
+    EXPECT_TRUE(cluster.outcome<statemachine::StorageFull>(acquire(granted)));
+}
+
+TEST(UnwrittenCost, CoversTheNamesOfTheChangedRows) {
+    CoreCluster cluster(1);
+    Core& core = cluster.core(cluster.leader());
+    cluster.run_for(1'000);
+    statemachine::Transact puts;
+    statemachine::Transact deletes;
+    for (int i = 10; i < 74; ++i) {
+        const std::string name = std::to_string(i) + std::string(2'046, 'n');
+        puts.then.emplace_back(statemachine::PutOperation{.key = name, .value = "v"});
+        deletes.then.emplace_back(statemachine::DeleteOperation{.key = name});
+    }
+    cluster.submit(1, puts);
+    core.take_state_batch();
+
+    cluster.submit(1, deletes);
+
+    // The name is in the key's row, in its event, and twice in each of two versions.
+    EXPECT_GT(core.unwritten_cost(), 64U * 6 * 2'048);
+}
+
 TEST_F(DiskPolicyTest, DoesNotRejectGrowthWhereThereIsNothingToDelete) {
     disk.budget.state_map_bytes = 2 * mib;
     disk.budget.state_bytes = mib;
@@ -314,7 +355,7 @@ TEST_F(DiskPolicyTest, TreatsCriticalMemoryLikeAShortVolume) {
 
     EXPECT_EQ(decide().volume, VolumeState::short_of_room);
     EXPECT_FALSE(decide(false).spares_room) << "this state is too small to matter";
-    counts.key_bytes = 100 * mib;
+    counts.memory.total = 100 * mib;
     EXPECT_TRUE(decide(false).spares_room);
     EXPECT_THAT(alarms(), testing::ElementsAre(AlarmCode::memory_exhausted));
 }

@@ -7,85 +7,68 @@
 namespace gavel::core {
 namespace {
 
+constexpr statemachine::FormatLevel served = statemachine::oldest_served_level;
+constexpr statemachine::FormatLevel newest = statemachine::newest_level;
+
 class FormatUpgradeTest : public testing::Test {
 protected:
-    // Member 1, after the other one has reported.
-    FormatUpgrade after_a_report(bool is_fresh, statemachine::FormatLevel newest,
-                                 bool at_the_beginning, paxos::Tick at = {}) {
-        FormatUpgrade upgrade({.self = {1}, .newest = 2, .marked = 1, .is_fresh = is_fresh}, {});
-        upgrade.on_report({2}, newest, at_the_beginning);
-        upgrade.tick(at, globals);
+    // Member 1, after the other one has reported the newest level that it supports.
+    FormatUpgrade after_a_report(statemachine::FormatLevel supported) {
+        FormatUpgrade upgrade({.self = {1}, .newest = newest, .marked = served});
+        upgrade.on_report({2}, supported);
+        upgrade.tick({}, globals);
         return upgrade;
     }
 
     statemachine::Globals globals{.epochs = {{.number = 1, .members = {{.id = 1}, {.id = 2}}}},
-                                  .next_member = 3};
+                                  .next_member = 3,
+                                  .level = served};
 };
 
-TEST_F(FormatUpgradeTest, BeginsByItselfOnlyAtAFounding) {
-    EXPECT_EQ(after_a_report(true, 2, true).wanted(), 2U);
-    EXPECT_EQ(after_a_report(false, 2, true).wanted(), 1U);
-    EXPECT_EQ(after_a_report(true, 2, false).wanted(), 1U);
-    EXPECT_EQ(after_a_report(true, 2, true, {FormatUpgrade::bootstrap_ms}).wanted(), 1U);
+TEST_F(FormatUpgradeTest, IsDueBelowTheServedLevelsWithoutAnotherMark) {
+    globals.level = served - 1;
+    for (const auto marked : {served, newest}) {
+        const FormatUpgrade upgrade({.self = {1}, .newest = newest, .marked = marked});
+        EXPECT_TRUE(upgrade.is_awaited(globals));
+        EXPECT_EQ(upgrade.due(globals), (statemachine::RaiseLevel{marked, 1}));
+    }
 }
 
-TEST_F(FormatUpgradeTest, DoesNotBeginWhenAnOldFounderIsUpgradedAtOnce) {
-    FormatUpgrade upgrade = after_a_report(true, 1, true);
-    upgrade.on_report({2}, 2, true);
-    upgrade.tick({1}, globals);
-    EXPECT_EQ(upgrade.wanted(), 1U);
-}
-
-TEST_F(FormatUpgradeTest, IsAwaitedAtAFoundingForAMomentAtMost) {
-    EXPECT_FALSE(after_a_report(true, 1, true).is_awaited({}, globals));
-    EXPECT_FALSE(after_a_report(false, 2, true).is_awaited({}, globals));
-    FormatUpgrade upgrade = after_a_report(true, 2, true);
-    globals.leader_start = 1;
-    upgrade.tick({2'000}, globals);
-    EXPECT_TRUE(upgrade.is_awaited({2'000 + FormatUpgrade::awaited_ms - 1}, globals));
-    EXPECT_FALSE(upgrade.is_awaited({2'000 + FormatUpgrade::awaited_ms}, globals));
-    globals.level = 2;
-    EXPECT_FALSE(upgrade.is_awaited({2'000}, globals));
-}
-
-TEST_F(FormatUpgradeTest, IsAwaitedByAMemberThatMarkedAtTheBootstrapAndStartsLast) {
-    FormatUpgrade upgrade({.self = {1}, .newest = 2, .marked = 2, .is_fresh = true}, {});
-    upgrade.on_report({2}, 2, false);
-    upgrade.tick({}, globals);
-    EXPECT_TRUE(upgrade.is_awaited({}, globals));
-    globals.level = 2;
-    EXPECT_FALSE(upgrade.is_awaited({}, globals));
+TEST_F(FormatUpgradeTest, DoesNotBeginByItselfAtAServedLevel) {
+    const FormatUpgrade upgrade = after_a_report(newest);
+    EXPECT_FALSE(upgrade.is_awaited(globals));
+    EXPECT_EQ(upgrade.wanted(), served);
 }
 
 TEST_F(FormatUpgradeTest, IsRecalledWhileAllCanFollow) {
-    FormatUpgrade upgrade = after_a_report(false, 2, false);
+    FormatUpgrade upgrade = after_a_report(newest);
     EXPECT_THAT(upgrade.alarm({FormatUpgrade::alarm_after_ms}, globals).value(),
                 has_alarm_code(AlarmCode::upgrade_available));
-    upgrade.on_report({2}, 1, false);
+    upgrade.on_report({2}, served);
     EXPECT_FALSE(upgrade.alarm({FormatUpgrade::alarm_after_ms}, globals));
 }
 
 TEST_F(FormatUpgradeTest, SpreadsFromMembersOnlyAndOnlyToALevelThatTheProgramKnows) {
-    FormatUpgrade upgrade = after_a_report(false, 3, false);
-    upgrade.on_marked({9}, 2);
+    FormatUpgrade upgrade = after_a_report(newest + 1);
+    upgrade.on_marked({9}, newest);
     upgrade.tick({}, globals);
-    EXPECT_EQ(upgrade.wanted(), 1U);
+    EXPECT_EQ(upgrade.wanted(), served);
     FormatUpgrade beyond = upgrade;
-    beyond.on_marked({2}, 3);
+    beyond.on_marked({2}, newest + 1);
     beyond.tick({}, globals);
-    EXPECT_EQ(beyond.wanted(), 1U);
+    EXPECT_EQ(beyond.wanted(), served);
 
-    upgrade.on_marked({2}, 2);
+    upgrade.on_marked({2}, newest);
     upgrade.tick({}, globals);
-    EXPECT_EQ(upgrade.wanted(), 2U);
+    EXPECT_EQ(upgrade.wanted(), newest);
 }
 
 TEST_F(FormatUpgradeTest, IsDueWhenAllHaveMarkedAndNoChangeIsPending) {
-    FormatUpgrade upgrade = after_a_report(false, 2, false);
-    upgrade.on_marked({2}, 2);
+    FormatUpgrade upgrade = after_a_report(newest);
+    upgrade.on_marked({2}, newest);
     EXPECT_FALSE(upgrade.due(globals));
-    upgrade.on_marked({1}, 2);
-    EXPECT_EQ(upgrade.due(globals), (statemachine::RaiseLevel{2, 1}));
+    upgrade.on_marked({1}, newest);
+    EXPECT_EQ(upgrade.due(globals), (statemachine::RaiseLevel{newest, 1}));
     globals.epochs.push_back(globals.epochs.front());
     EXPECT_FALSE(upgrade.due(globals));
 }

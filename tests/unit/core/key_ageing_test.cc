@@ -67,8 +67,8 @@ TEST_P(FullKeyTable, CausesNoMoreCommandsOnceItHasShrunk) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Levels, FullKeyTable,
-                         ::testing::Values(statemachine::files_level,
-                                           statemachine::sequence_level));
+                         ::testing::Values(statemachine::oldest_served_level,
+                                           statemachine::newest_level));
 
 }  // namespace
 }  // namespace gavel::core

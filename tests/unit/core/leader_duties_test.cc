@@ -10,6 +10,7 @@ namespace {
 using LeaderDutiesTest = CoreParts;
 
 TEST_F(LeaderDutiesTest, PinsADirectoryThatItHasMetAndRepeatsThatAfterHalfASecond) {
+    execute_command(statemachine::RaiseLevel{statemachine::newest_level, 1});
     LeaderDuties duties(context, peers, upgrade, proposals);
     lead();
     duties.tick();

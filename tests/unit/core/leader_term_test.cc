@@ -9,7 +9,7 @@ TEST(LeaderTerm, NeedsANewStartAfterAnotherLeadersStart) {
     LeaderTerm term;
     term.begin({1, {1}}, {100});
     EXPECT_FALSE(term.is_established());
-    term.establish(0, {200});
+    term.establish({200});
     EXPECT_TRUE(term.is_established());
     term.supersede();
     EXPECT_FALSE(term.is_established());

@@ -4,7 +4,6 @@
 
 #include <chrono>
 
-#include "core/membership/format_upgrade.h"
 #include "tests/support/alarms.h"
 
 namespace gavel::core {
@@ -15,7 +14,6 @@ protected:
     using Phase = Lifecycle::Phase;
     using Wait = Lifecycle::Wait;
     static constexpr paxos::Tick started{5'000};
-    static constexpr std::chrono::milliseconds long_timeout{60'000};
 
     Status status_of_member_1(Wait wait = Wait::none, bool is_initial_member = true) const {
         Status status{.member_id = 1,
@@ -72,11 +70,11 @@ TEST_F(LifecycleTest, DoesNotRetireAMemberThatIsLeaving) {
     EXPECT_FALSE(lifecycle.is_retired());
 }
 
-TEST_F(LifecycleTest, WaitsForACoreThenForAStateThenForTheFirstUpgrade) {
+TEST_F(LifecycleTest, WaitsForACoreThenForAStateThenForTheUpgrade) {
     EXPECT_EQ(lifecycle.wait({.has_state = true}), Wait::for_core);
     lifecycle.start_core();
-    EXPECT_EQ(lifecycle.wait({.awaits_first_upgrade = true}), Wait::for_state);
-    EXPECT_EQ(lifecycle.wait({.has_state = true, .awaits_first_upgrade = true}), Wait::for_upgrade);
+    EXPECT_EQ(lifecycle.wait({.awaits_upgrade = true}), Wait::for_state);
+    EXPECT_EQ(lifecycle.wait({.has_state = true, .awaits_upgrade = true}), Wait::for_upgrade);
     EXPECT_EQ(lifecycle.wait({.has_state = true}), Wait::none);
 }
 
@@ -90,25 +88,23 @@ TEST_F(LifecycleTest, WaitsForNothingWhenItCannotWriteOrIsLeaving) {
 
 TEST_F(LifecycleTest, QueuesRequestsOnlyForTheFirstSecondOfEachPhaseWithoutACore) {
     const auto queues_for_a_second_from = [this](paxos::Tick since) {
-        return lifecycle.queues_request(Wait::for_core, long_timeout, since + 999) &&
-               !lifecycle.queues_request(Wait::for_core, long_timeout, since + 1'000);
+        return lifecycle.queues_request(Wait::for_core, since + 999) &&
+               !lifecycle.queues_request(Wait::for_core, since + 1'000);
     };
     EXPECT_TRUE(queues_for_a_second_from(started));
     lifecycle.begin_agreement(started + 7'000);
     EXPECT_TRUE(queues_for_a_second_from(started + 7'000));
     lifecycle.start_core();
-    EXPECT_TRUE(lifecycle.queues_request(Wait::for_state, long_timeout, started + 20'000));
+    EXPECT_TRUE(lifecycle.queues_request(Wait::for_state, started + 20'000));
     lifecycle.begin_install(started + 30'000);
     EXPECT_TRUE(queues_for_a_second_from(started + 30'000));
 }
 
-TEST_F(LifecycleTest, QueuesForTheFirstUpgradeOnlyARequestThatHasTheTime) {
+TEST_F(LifecycleTest, QueuesRequestsUntilTheUpgrade) {
     lifecycle.start_core();
-    const std::chrono::milliseconds too_short(2 * FormatUpgrade::awaited_ms);
 
-    EXPECT_TRUE(lifecycle.queues_request(Wait::for_upgrade, long_timeout, started));
-    EXPECT_FALSE(lifecycle.queues_request(Wait::for_upgrade, too_short, started));
-    EXPECT_FALSE(lifecycle.queues_request(Wait::none, long_timeout, started));
+    EXPECT_TRUE(lifecycle.queues_request(Wait::for_upgrade, started));
+    EXPECT_FALSE(lifecycle.queues_request(Wait::none, started));
 }
 
 TEST_F(LifecycleTest, GivesAShutdownAsTheReasonOfARejectionBeforeTheDisk) {

@@ -1,9 +1,8 @@
-#include "core/requests/lock_admission_queue.h"
-
 #include <gmock/gmock.h>
 
 #include <memory>
 
+#include "core/requests/admission_queue.h"
 #include "tests/unit/core/core_cluster.h"
 
 namespace gavel::core {
@@ -71,7 +70,7 @@ TEST_F(ContendedLock, IsOvertakenByOtherLocksAndNotDelayedByLargeWrites) {
 TEST_F(ContendedLock, IsNotNeededForAnAcquireWithMuchMetadataToWait) {
     for (int i = 0; i < 8; ++i) send(put("large", std::string(1U << 20U, 'v')));
     const auto bulky = acquire_two(69, "b", 4'096);
-    const auto cheap = acquire_two(69, "c", 4'095);
+    const auto cheap = acquire_two(69, "c", 4'000);
 
     cluster.settle();
     cluster.run_for(1'000);

@@ -259,9 +259,9 @@ TEST(MemberPlan, IsInDoubtUntilANeededVoterHasToldOfItsLinksAndItsLeader) {
     auto status = cluster({"v", "v", "v"});
     const auto is_in_doubt = [&] { return plan_members(status, RemoveMember{1}).is_in_doubt; };
     MemberView& third = status.members[2];
-    EXPECT_FALSE(is_in_doubt()) << "an older program never tells";
+    EXPECT_FALSE(is_in_doubt()) << "it has not reported";
 
-    third.newest_level = statemachine::signature_level;
+    third.newest_level = statemachine::newest_level;
     EXPECT_TRUE(is_in_doubt());
     EXPECT_EQ(plan_members(status, RemoveMember{1}).verdict, Verdict::unsafe);
     EXPECT_FALSE(plan_members(status, RemoveMember{3}).is_in_doubt) << "it is not needed";

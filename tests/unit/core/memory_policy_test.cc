@@ -94,8 +94,8 @@ TEST(MemoryPolicy, IgnoresABusyMachineThatHasAGibibyteFree) {
 TEST(MemoryPolicy, KeepsAFullStateFullWhileKeyHistoryCanFreeAQuarterOfItsShare) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(256)});
-    const auto is_full_at = [&policy](std::uint64_t mib, std::uint64_t versions) {
-        policy.observe_state({.stored_bytes = (mib << 20) / 5 * 4 + 4, .versions = versions});
+    const auto is_full_at = [&policy](std::uint64_t mib, std::uint64_t history) {
+        policy.observe_state({.total = (mib << 20) + history, .key_history = history});
         return policy.state_is_full();
     };
 
@@ -111,49 +111,38 @@ TEST(MemoryPolicy, ShedsKeyHistoryAtTheShareAndRejectsWritesOnlyIfThatFails) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(256)});  // The share is 80 MiB.
     const auto observe_history = [&policy](std::uint64_t mib) {
-        policy.observe_state({.key_bytes = 8U << 20U, .versions = 1, .version_bytes = mib << 20U});
+        policy.observe_state({.total = (10 + mib) << 20U, .key_history = mib << 20U});
     };
 
-    observe_history(55);
+    observe_history(69);
     EXPECT_EQ(policy.excess_history(), 0U);
-    observe_history(57);
+    observe_history(71);
     EXPECT_GT(policy.excess_history(), 0U);
     EXPECT_EQ(policy.state_bytes(), 10U << 20U) << "history alone raises no alarm";
-    observe_history(62);
+    observe_history(77);
     EXPECT_GT(policy.state_bytes(), policy.state_share());
     EXPECT_FALSE(policy.state_is_full());
-    observe_history(65);
+    observe_history(81);
     EXPECT_TRUE(policy.state_is_full());
-}
-
-TEST(MemoryPolicy, StopsSheddingKeyHistoryWithoutWaitingForACommit) {
-    MemoryPolicy policy;
-    policy.observe({cgroup_of_mib(256)});
-    policy.observe_state({.stored_bytes = 60U << 20U, .versions = 1, .version_bytes = 70U << 20U});
-    ASSERT_GT(policy.excess_history(), 0U);
-
-    // A commit that began before the shedding ends after it.
-    policy.observe_state({.stored_bytes = 60U << 20U, .versions = 1, .version_bytes = 70U << 20U});
-    policy.observe_state({.stored_bytes = 70U << 20U, .versions = 1, .version_bytes = 50U << 20U});
-    EXPECT_EQ(policy.excess_history(), 0U);
 }
 
 TEST(MemoryPolicy, ShedsAsMuchHistoryAsExceedsTheShare) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(256)});
-    constexpr std::uint64_t fitting = (80U << 20U) / 512;
-    policy.observe_state({.versions = fitting + 5'000, .version_bytes = (fitting + 5'000) * 512});
+    policy.observe_state({.total = (80U << 20U) + 5'000, .key_history = 1U << 20U});
+    EXPECT_EQ(policy.excess_history(), 5'001U);
 
-    EXPECT_EQ(policy.excess_history(), 5'000U * 512 + 1);
+    policy.observe_state({.total = (80U << 20U) - 1, .key_history = 1U << 19U});
+    EXPECT_EQ(policy.excess_history(), 0U);
 }
 
 TEST(MemoryPolicy, CallsTheStateNearlyFullBetweenItsAlarmAndItsShare) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(256)});
-    policy.observe_state({.key_bytes = 55U << 20U, .versions = 1, .version_bytes = 8U << 20U});
+    policy.observe_state({.total = 79U << 20U, .key_history = 10U << 20U});
     EXPECT_FALSE(policy.state_is_nearly_full()) << "key history can be removed";
 
-    policy.observe_state({.key_bytes = 56U << 20U});
+    policy.observe_state({.total = 70U << 20U});
     EXPECT_TRUE(policy.state_is_nearly_full());
     EXPECT_FALSE(policy.state_is_full());
 }
@@ -162,26 +151,34 @@ TEST(MemoryPolicy, DoesNotBlameASmallStateForThePressureOfOtherProcesses) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(1'000, 950)});
     policy.observe({cgroup_of_mib(1'000, 950)});
-    policy.observe_state({.key_bytes = 39U << 20U});
+    policy.observe_state({.total = 49U << 20U});
     EXPECT_FALSE(policy.state_adds_to_pressure());
 
-    policy.observe_state({.key_bytes = 40U << 20U});
+    policy.observe_state({.total = 50U << 20U});
     EXPECT_TRUE(policy.state_adds_to_pressure());
     policy.observe({cgroup_of_mib(1'000, 850)});
     EXPECT_FALSE(policy.state_adds_to_pressure());
 }
 
-TEST(MemoryEstimate, CountsValuesBeforeTheirCommitAndOnlyOnce) {
-    EXPECT_EQ(estimate_memory({.key_bytes = 4'000}), 5'000U);
-    EXPECT_EQ(estimate_memory({.stored_bytes = 4'000, .key_bytes = 4'000}), 5'000U);
-    EXPECT_EQ(estimate_memory({.stored_bytes = 8'000, .key_bytes = 4'000}), 10'000U);
+TEST(MemoryPolicy, AbandonsASnapshotThatWouldGetTheMemberKilled) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(1'000, 600)});
+    EXPECT_TRUE(policy.affords_snapshot(300U << 20U));
+    policy.observe({cgroup_of_mib(1'000, 900)});
+    EXPECT_TRUE(policy.affords_snapshot(370U << 20U));
+    EXPECT_FALSE(policy.affords_snapshot(380U << 20U));
+
+    policy.observe({cgroup_of_mib(1'000, 600)});
+    EXPECT_TRUE(policy.affords_snapshot(0));
+    EXPECT_EQ(policy.pressure_alarm()->code, AlarmCode::memory_exhausted);
+    EXPECT_TRUE(policy.affords_snapshot(std::nullopt));
+    EXPECT_EQ(policy.pressure_alarm(), std::nullopt);
 }
 
-TEST(MemoryEstimate, CountsTheOverheadOfEachKindOfRow) {
-    EXPECT_EQ(estimate_memory({.keys = 10}), 1'280U);
-    EXPECT_EQ(estimate_memory({.versions = 10}), 5'120U);
-    EXPECT_EQ(estimate_memory({.sessions = 10}), 10'240U);
-    EXPECT_EQ(estimate_memory({.idempotency_keys = 10}), 960U);
+TEST(MemoryPolicy, FetchesASmallSnapshotUnderThePressureOfOtherProcesses) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(1'000, 990)});
+    EXPECT_TRUE(policy.affords_snapshot(5U << 20U));
 }
 
 }  // namespace

@@ -177,26 +177,23 @@ TEST(KeyHistory, IsShedByTheSizeOfItsOldestVersionsAndNotOfTheAverage) {
     EXPECT_EQ(cluster.core(leader).machine().version_count(), 302U - 64U);
 }
 
-TEST(LowStorage, StopsTheGrowthOfPlainKeysFromLevelEightOn) {
-    for (const auto level : {statemachine::files_level, statemachine::sequence_level}) {
-        CoreCluster cluster(3, {}, {}, {}, {.idempotency_keys = 10}, level);
-        const auto follower = cluster.follower();
-        cluster.run_for(3'000);
-        const auto is_put = [&](int key) {
-            const auto result =
-                cluster.submit(follower, put("k", "v"), 2'000,
-                               statemachine::IdempotencyKey{std::to_string(key), 1});
-            return cluster.outcome<KeyPut>(result).has_value();
-        };
+TEST(LowStorage, StopsTheGrowthOfPlainKeys) {
+    CoreCluster cluster(3, {}, {}, {}, {.idempotency_keys = 10});
+    const auto follower = cluster.follower();
+    cluster.run_for(3'000);
+    const auto is_put = [&](int key) {
+        const auto result = cluster.submit(follower, put("k", "v"), 2'000,
+                                           statemachine::IdempotencyKey{std::to_string(key), 1});
+        return cluster.outcome<KeyPut>(result).has_value();
+    };
 
-        cluster.core(follower).on_low_storage(true);
-        EXPECT_TRUE(is_put(0)) << level;
-        for (int key = 1; key < 10; ++key) is_put(key);
-        EXPECT_FALSE(is_put(10)) << level;
+    cluster.core(follower).on_low_storage(true);
+    EXPECT_TRUE(is_put(0));
+    for (int key = 1; key < 10; ++key) is_put(key);
+    EXPECT_FALSE(is_put(10));
 
-        cluster.core(follower).on_low_storage(false);
-        EXPECT_EQ(is_put(10), level == statemachine::sequence_level);
-    }
+    cluster.core(follower).on_low_storage(false);
+    EXPECT_TRUE(is_put(10));
 }
 
 TEST(Alarms, OfIdempotencyKeysComeBeforeTheyAreRefused) {

@@ -18,13 +18,5 @@ TEST_F(StateComparisonTest, AMemberHasDivergedOnlyWhenAMajorityDisagreesWithIt) 
     EXPECT_TRUE(turn.diverged.has_value());
 }
 
-TEST_F(StateComparisonTest, TheLogIsFilledOnlyInAClusterWithAnOldProgram) {
-    follow(peer2);
-    advance(limits.compared_within_ms);
-    EXPECT_EQ(comparison.tick(), 0U);
-    upgrade.on_report(peer2, statemachine::first_level, false);
-    EXPECT_EQ(comparison.tick(), context.globals().alpha);
-}
-
 }  // namespace
 }  // namespace gavel::core

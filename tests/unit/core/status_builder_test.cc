@@ -11,7 +11,7 @@ namespace {
 using StatusBuilderTest = CoreParts;
 
 TEST_F(StatusBuilderTest, ASilentMemberIsUnreachableOrHasNeverConnected) {
-    const StatusSources sources{context, peers, upgrade, cluster_clock, comparison, snapshots};
+    const StatusSources sources{context, peers, upgrade, comparison, snapshots};
     peers.expect(context.replica.membership().everyone());
     peers.record_contact(peer2);
     EXPECT_TRUE(build_status(sources).alarms.empty());
@@ -22,7 +22,7 @@ TEST_F(StatusBuilderTest, ASilentMemberIsUnreachableOrHasNeverConnected) {
 }
 
 TEST_F(StatusBuilderTest, AMemberIsReadyWhileItHearsALeaderAndIsNotStopping) {
-    const StatusSources sources{context, peers, upgrade, cluster_clock, comparison, snapshots};
+    const StatusSources sources{context, peers, upgrade, comparison, snapshots};
     EXPECT_FALSE(build_status(sources).ready);
     follow(peer2);
     EXPECT_TRUE(build_status(sources).ready);

@@ -2,7 +2,6 @@
 
 #include <gmock/gmock.h>
 
-#include <array>
 #include <deque>
 #include <string>
 
@@ -136,28 +135,6 @@ TEST_F(ClientsTest, AreServedTheirReadsOverSeveralTurnsWhenThoseTakeLong) {
     EXPECT_FALSE(clients.deliver({core::Turn::ReadReady{third, {}}}, machine, milliseconds(0)));
     EXPECT_TRUE(clients.deliver({}, machine, milliseconds(0)));
     EXPECT_THAT(told, ElementsAre("writer done", "first at 0", "second at 1", "third at 1"));
-}
-
-TEST_F(ClientsTest, AreServedReadsOfKeysInOrderAmongOthers) {
-    machine.apply(1, {.command = statemachine::PutKey{.key = "there", .value = "v"}});
-    const std::array<std::string_view, 3> keys{"there", "missing", ""};
-    std::vector<core::Turn::Answer> ready;
-    std::vector<std::string> expected;
-    for (std::size_t at = 0; at < 2 * Machine::expected_max + 2; ++at) {
-        const auto ticket =
-            clients.await_read({.key = keys.at(at % keys.size())}, query(std::to_string(at)));
-        ready.emplace_back(core::Turn::ReadReady{ticket, {}});
-        ready.emplace_back(core::Turn::ReadReady{ticket, {}});  // Nobody waits for it any more.
-        expected.push_back(std::to_string(at) + " at 1");
-    }
-    clients.await_read({.key = "there"}, query("last"));
-    expected.emplace_back("last shutting down");
-
-    EXPECT_TRUE(clients.deliver(std::move(ready), machine, std::chrono::milliseconds(10)));
-    clients.fail(Failure::Kind::shutting_down);
-
-    EXPECT_EQ(machine.key_count(), 1U);
-    EXPECT_EQ(told, expected);
 }
 
 TEST_F(ClientsTest, AreNotHeldUpByLargeReadsOfOthers) {

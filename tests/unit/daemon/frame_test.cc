@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "base/prng.h"
+#include "tests/support/frames.h"
 
 namespace gavel::daemon {
 namespace {

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "daemon/config/config_template.h"
+#include "daemon/config/help_text.h"
 #include "daemon/config/parse_options.h"
 #include "daemon/config/settings.h"
 #include "daemon/startup/bootstrap.h"
@@ -97,10 +97,11 @@ TEST_F(UnitsFolder, NamesTheEncodingOfAFileInUtf16) {
 TEST_F(UnitsFolder, TakesEachDefaultThatTheTemplateShows) {
     std::string text = config_template();
     for (const Setting& setting : settings()) {
+        if (setting.name == "require-access" || setting.name == "socket-group") continue;
         const std::string line = "\n#" + setting.name + " = ";
         const std::size_t at = text.find(line);
         ASSERT_NE(at, std::string::npos) << setting.name;
-        const bool shows_form = text.find(line + '"' + setting.type + '"') == at;
+        const bool shows_form = text.find(line + '"' + setting.value.type + '"') == at;
         if (!shows_form) text.erase(at + 1, 1);
     }
     std::ofstream(file()) << text;
@@ -110,6 +111,16 @@ TEST_F(UnitsFolder, TakesEachDefaultThatTheTemplateShows) {
     ASSERT_TRUE(invocation) << invocation.error().what;
     EXPECT_EQ(invocation->options.socket, "/run/gavel/gaveld.sock");
     EXPECT_EQ(invocation->options.name, std::nullopt);
+}
+
+TEST_F(UnitsFolder, AdmitsOnlyRootAndOneGroupWithTheTemplate) {
+    std::ofstream(file()) << config_template();
+
+    const auto invocation = read();
+
+    ASSERT_TRUE(invocation) << invocation.error().what;
+    EXPECT_TRUE(invocation->options.access.is_required);
+    EXPECT_EQ(invocation->options.access.socket_group, "gavel");
 }
 
 }  // namespace

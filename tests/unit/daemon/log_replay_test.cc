@@ -1,4 +1,4 @@
-#include "daemon/node/log_replay.h"
+#include "daemon/node/local_member.h"
 
 #include <gmock/gmock.h>
 
@@ -151,17 +151,6 @@ TEST_F(LogReplay, BeginsAtAStateThatNoLeaderHasStartedIn) {
     EXPECT_TRUE(replayed.disk_lacks_bootstrap);
     EXPECT_EQ(machine.globals().founded_at, stamp);
     EXPECT_EQ(machine.hash(), core_of(blank(), {}).machine().hash());
-}
-
-TEST_F(LogReplay, OfNothingButNoOpsStillShowsThatTheClusterIsNotNew) {
-    ASSERT_TRUE(core_of(blank(), {}).awaits_first_upgrade());
-    write({paxos::ChosenRecord{{1}, {}}, paxos::PrefixRecord{{1}}});
-    Machine machine = blank();
-
-    core::Replayed replayed = replay_log(log, machine, {});
-
-    ASSERT_EQ(replayed.slots, 1U);
-    EXPECT_FALSE(core_of(std::move(machine), std::move(replayed)).awaits_first_upgrade());
 }
 
 }  // namespace

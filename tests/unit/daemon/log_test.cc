@@ -200,15 +200,5 @@ TEST(LogFormat, IsTheJournalsOwnWhenStderrIsTheJournal) {
     unsetenv("JOURNAL_STREAM");
 }
 
-TEST(LogLevel, HasANameThatIsReadBack) {
-    for (const Level each : {Level::debug, Level::info, Level::warning, Level::error}) {
-        EXPECT_EQ(level_from(to_string(each)), each);
-    }
-    for (const Format each : {Format::text, Format::json, Format::journal}) {
-        EXPECT_EQ(format_from(to_string(each)), each);
-    }
-    EXPECT_EQ(level_from("loud"), std::nullopt);
-}
-
 }  // namespace
 }  // namespace gavel::daemon::log

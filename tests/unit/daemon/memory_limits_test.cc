@@ -1,4 +1,4 @@
-#include "daemon/node/memory_limits.h"
+#include "daemon/node/process_memory.h"
 
 #include <gmock/gmock.h>
 
@@ -19,9 +19,7 @@ protected:
         std::filesystem::create_directories((root_.path() / name).parent_path());
         std::ofstream(root_.path() / name) << text;
     }
-    Found read(std::uint64_t mapped_min = 0) const {
-        return read_memory_limits(root_.path(), mapped_min);
-    }
+    Found read() const { return read_memory_limits(root_.path()); }
 
 private:
     persistence::ScratchFolder root_;
@@ -41,6 +39,16 @@ TEST_F(MemoryLimitFiles, CountTheMachinesPageCacheAsFree) {
     write("proc/meminfo", "MemTotal:    1000 kB\nMemFree:   10 kB\nMemAvailable:   700 kB\n");
 
     EXPECT_EQ(read(), (Found{{Source::machine, 1'024'000, 307'200}}));
+}
+
+TEST_F(MemoryLimitFiles, CountTheCacheOfZfsAboveItsMinimumAsFree) {
+    write("proc/meminfo", "MemTotal:    1000 kB\nMemAvailable:   100 kB\n");
+    write("proc/spl/kstat/zfs/arcstats",
+          "name     type data\nc_min    4    102400\nl2_size  4    9\nsize     4    716800\n");
+    EXPECT_EQ(read(), (Found{{Source::machine, 1'024'000, 307'200}}));
+
+    write("proc/spl/kstat/zfs/arcstats", "c_min    4    102400\nsize     4    1024\n");
+    EXPECT_EQ(read(), (Found{{Source::machine, 1'024'000, 921'600}}));
 }
 
 TEST_F(MemoryLimitFiles, GiveEachLimitedAncestorOfCgroupV2) {
@@ -104,7 +112,6 @@ TEST_F(MemoryLimitFiles, TakeStacksAndMappedFilesOffTheSoftResourceLimits) {
 
     EXPECT_EQ(read(), (Found{{Source::data_rlimit, 300'000, 2'048},
                              {Source::address_space_rlimit, 600'000, 2'048}}));
-    EXPECT_EQ(read(912'000).back().bytes, 300'000U);
 
     write("proc/self/limits", "Max data size   unlimited  unlimited  bytes\n");
     EXPECT_EQ(read(), Found());

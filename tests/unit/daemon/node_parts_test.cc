@@ -63,10 +63,11 @@ protected:
 
     void start_serving() {
         start_core();
-        ASSERT_TRUE(run_until([this] {
-            return requests.startup_wait() == core::Lifecycle::Wait::none &&
-                   member.globals().level == statemachine::newest_level;
-        }));
+        ASSERT_TRUE(
+            run_until([this] { return requests.startup_wait() == core::Lifecycle::Wait::none; }));
+        requests.begin_upgrade();
+        ASSERT_TRUE(
+            run_until([this] { return member.globals().level == statemachine::newest_level; }));
     }
 
     void submit_put() {
@@ -167,6 +168,12 @@ using PeerNetworkTest = NodePartsOfTwo;
 using RequestDispatcherTest = NodeParts;
 using SnapshotServerTest = NodeParts;
 
+TEST_F(LocalMemberTest, FindsItsDirectoryMarkedAndItsLevelUnchanged) {
+    EXPECT_EQ(disk.marked(), statemachine::oldest_served_level);
+    EXPECT_EQ(disk.state().marked(), statemachine::oldest_served_level);
+    EXPECT_EQ(member.globals().level, statemachine::first_level);
+}
+
 TEST_F(LocalMemberTest, HasAStateBeforeDuringAndAfterACore) {
     EXPECT_TRUE(member.needs_bootstrap());
     member.begin_at(1'000, disk);
@@ -202,19 +209,13 @@ TEST_F(BootstrapAgreementTest, EndsOnceEveryMemberHasProposedAndTheStateIsDurabl
     EXPECT_TRUE(sent.back().is_decided);
     EXPECT_EQ(durable_at_the_end.value_or(0), proposal.base);
     EXPECT_EQ(sent.back().marked, statemachine::newest_level);
-    EXPECT_TRUE(disk.room().state_is_in_files);
     EXPECT_EQ(member.globals().level, statemachine::first_level);
 }
 
-TEST_F(BootstrapAgreementTest, LeavesTheDirectoryUnmarkedBesideTheFirstRelease) {
-    const auto send = [](paxos::MemberId, const proto::PeerMessage&) {};
-    BootstrapAgreement agreement(options, member, lifecycle, disk, {send, [] {}});
-    agreement.begin();
+TEST_F(PeerAdmissionTest, RefusesAnInitialMemberThatLacksTheNewestLevel) {
+    hello.version = proto::with_levels("0.3.0", statemachine::newest_level - 1);
 
-    agreement.on_report({.version = "0.1.0"});
-
-    EXPECT_EQ(disk.marked(), statemachine::first_level);
-    EXPECT_EQ(disk.state().marked(), statemachine::first_level);
+    EXPECT_TRUE(network.admission().admit(hello).has_value());
 }
 
 TEST_F(DiskMonitorTest, ObservesACoreOnlyWhileThereIsOne) {
@@ -283,10 +284,10 @@ TEST_F(SnapshotServerTest, GivesNothingMoreOfAnAbortedBackup) {
 TEST_F(AccessSetupTest, KeepsAClusterThatHasHadClientsClosedAndRaisesAnAlarm) {
     options.requires_access = true;
     PublishedState published;
-    AccessSetup setup(options, member, requests, clients, published);
     start_serving();
     submit_put();
     ASSERT_TRUE(run_until([this] { return submitted.has_value(); }));
+    AccessSetup setup(options, member, requests, clients, published);
 
     setup.publish();
     ::prctl(PR_SET_DUMPABLE, 1);  // publish() has cleared this for the whole process.

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "daemon/config/help_text.h"
 #include "daemon/config/settings.h"
 #include "persistence/folder.h"
 
@@ -172,8 +173,11 @@ TEST(Options, PrintAFileThatIsReadBackToTheSame) {
 
     ASSERT_TRUE(second.has_value()) << second.error().what;
 
-    for (const auto& setting : settings()) {
-        EXPECT_EQ(setting.show(second->options), setting.show(first->options)) << setting.name;
+    Options printed = first->options;
+    Options read = second->options;
+    const auto expected = settings_of(printed);
+    for (std::size_t at = 0; const auto& setting : settings_of(read)) {
+        EXPECT_EQ(setting.value.show(), expected[at++].value.show()) << setting.name;
     }
 }
 
@@ -198,11 +202,21 @@ TEST(Options, NameSlotsToSkip) {
 }
 
 TEST(Options, HaveEveryDefaultWithinTheirOwnBounds) {
-    const Options defaults;
-    for (const auto& setting : settings()) {
-        const std::string text = setting.show(defaults);
-        Options set;
-        EXPECT_TRUE(text.empty() || !setting.set(set, text)) << setting.name;
+    Options defaults;
+    for (const auto& setting : settings_of(defaults)) {
+        const std::string text = setting.value.show();
+        EXPECT_TRUE(text.empty() || !setting.value.set(text)) << setting.name;
+    }
+}
+
+TEST(Options, TakeEachLogLevelAndFormatByItsName) {
+    using log::Format;
+    using log::Level;
+    for (const Level each : {Level::debug, Level::info, Level::warning, Level::error}) {
+        EXPECT_EQ(parse({"--log-level", std::string(to_string(each))})->options.log_level, each);
+    }
+    for (const Format each : {Format::text, Format::json, Format::journal}) {
+        EXPECT_EQ(parse({"--log-format", std::string(to_string(each))})->options.log_format, each);
     }
 }
 
@@ -370,20 +384,20 @@ TEST_F(OptionPaths, AreRelativeToTheFileOrTheHomeDirectory) {
     EXPECT_EQ(options.tls.clients.certificate, (root / "etc/a.crt").string());
     EXPECT_EQ(options.socket, "/home/ann/s");
     EXPECT_EQ(options.access.audit_file, "/home/ann/audit");
-    EXPECT_THAT(options.notices, testing::IsEmpty());
     EXPECT_EQ(parse({"--data-dir=data"})->options.data_dir, "data");
     EXPECT_THAT(error_of({}, {{"GAVELD_DATA_DIR", "~/d"}}), HasSubstr("HOME is not set"));
 }
 
-TEST_F(OptionPaths, StayInTheWorkingDirectoryWithANoticeIfTheyExistOnlyThere) {
+TEST_F(OptionPaths, AreRejectedWithBothPathsIfTheyExistInTheWorkingDirectory) {
     create_member_in("~/data");
     std::ofstream("a.crt") << "x";
 
-    const auto options = read("data-dir = '~/data'\ntls-cert = 'a.crt'")->options;
-
-    EXPECT_EQ(options.data_dir, root / "cwd/~/data");
-    EXPECT_EQ(options.tls.clients.certificate, (root / "cwd/a.crt").string());
-    EXPECT_EQ(options.notices.size(), 2U);
+    EXPECT_THAT(
+        read("data-dir = '~/data'").error().what,
+        testing::AllOf(HasSubstr("/home/ann/data"), HasSubstr((root / "cwd/~/data").string())));
+    EXPECT_THAT(read("tls-cert = 'a.crt'").error().what,
+                testing::AllOf(HasSubstr((root / "etc/a.crt").string()),
+                               HasSubstr((root / "cwd/a.crt").string())));
 }
 
 TEST_F(OptionPaths, IgnoreDirectoriesThatHoldNoMember) {
@@ -391,16 +405,16 @@ TEST_F(OptionPaths, IgnoreDirectoriesThatHoldNoMember) {
     EXPECT_EQ(read("data-dir = 'data'")->options.data_dir, root / "etc/data");
 
     create_member_in(".");
-    EXPECT_EQ(persistence::plain(read("data-dir = '.'")->options.data_dir), root / "cwd");
+    EXPECT_FALSE(read("data-dir = '.'"));
 }
 
-TEST_F(OptionPaths, KeepADirectoryWithALostLogOrAnInterruptedJoin) {
+TEST_F(OptionPaths, AreRejectedNextToALostLogOrAnInterruptedJoin) {
     for (const char* remainder : {"data/state/data.mdb", "data/.joining"}) {
         std::filesystem::remove_all("data");
         std::filesystem::create_directories("data/state");
         std::ofstream(remainder) << "1";
 
-        EXPECT_EQ(read("data-dir = 'data'")->options.data_dir, root / "cwd/data") << remainder;
+        EXPECT_FALSE(read("data-dir = 'data'")) << remainder;
     }
 }
 
@@ -419,18 +433,13 @@ TEST_F(OptionPaths, AreRejectedIfTheyExistInBothPlaces) {
     EXPECT_THAT(read("data-dir = 'data'").error().what, HasSubstr("is ambiguous"));
     EXPECT_TRUE(read("data-dir = 'data'", {"--data-dir=/d"})) << "an overridden path is unused";
     std::filesystem::current_path(root / "etc");
-    EXPECT_THAT(read("data-dir = 'data'")->options.notices, testing::IsEmpty());
+    EXPECT_TRUE(read("data-dir = 'data'"));
 }
 
-TEST_F(OptionPaths, AreRejectedWithLeftoversOfAnEnvironmentFileUnlessTheyExist) {
+TEST_F(OptionPaths, AreRejectedWithLeftoversOfAnEnvironmentFile) {
     EXPECT_THAT(error_of({}, {{"GAVELD_DATA_DIR", "\"d\""}}), HasSubstr("includes quotes"));
     EXPECT_THAT(error_of({}, {{"GAVELD_DATA_DIR", "d\r"}}), HasSubstr("carriage return"));
     EXPECT_THAT(error_of({}, {{"GAVELD_ALPHA", "8\r"}}), HasSubstr("carriage return"));
-
-    create_member_in("d\r");
-    const auto options = parse({}, {{"GAVELD_DATA_DIR", "d\r"}})->options;
-    EXPECT_EQ(options.data_dir, root / "cwd/d\r");
-    EXPECT_EQ(options.notices.size(), 1U);
 }
 
 TEST(Address, IsReadBackAsItWasWritten) {

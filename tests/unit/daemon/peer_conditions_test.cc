@@ -1,4 +1,4 @@
-#include "daemon/node/peer_conditions.h"
+#include "daemon/node/peer_network.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

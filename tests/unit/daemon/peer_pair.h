@@ -24,7 +24,7 @@ inline Hello hello_of(MemberId member) {
             .incarnation = 100U + member.number,
             .boot = 1,
             .alpha = 64,
-            .version = "0.1.0",
+            .version = "0.3.0 (levels 1-8)",
             .runs = {{.id = 7U + member.number}}};
 }
 

@@ -1,4 +1,4 @@
-#include "daemon/node/peer_start_recorder.h"
+#include "daemon/node/peer_admission.h"
 
 #include <gmock/gmock.h>
 

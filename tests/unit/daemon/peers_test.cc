@@ -11,6 +11,7 @@
 #include "daemon/peers/frame.h"
 #include "daemon/startup/listening.h"
 #include "proto/codec.h"
+#include "tests/support/frames.h"
 #include "tests/unit/daemon/peer_pair.h"
 
 namespace gavel::daemon {
@@ -251,6 +252,8 @@ INSTANTIATE_TEST_SUITE_P(
         BadHello{"its alpha is", [](PeerOptions& o) { o.self.alpha = 8; }},
         BadHello{"its format level is",
                  [](PeerOptions& o) { o.self.format_level = statemachine::newest_level + 1; }},
+        BadHello{"supports format levels only up to 7",
+                 [](PeerOptions& o) { o.self.version = "0.2.0 (levels 1-7)"; }},
         BadHello{"claims to be member 1", [](PeerOptions& o) { o.self.member = 1; }}),
     [](const auto& refusal) { return "Reason" + std::to_string(refusal.index); });
 

@@ -13,10 +13,10 @@
 
 #include "core/membership/bootstrap.h"
 #include "daemon/node/clock.h"
-#include "daemon/recover/directory_consistency.h"
 #include "daemon/recover/reachability.h"
 #include "daemon/recover/recover.h"
 #include "daemon/recover/recover_report.h"
+#include "daemon/recover/witness.h"
 #include "daemon/startup/bootstrap.h"
 #include "persistence/lmdb/owner.h"
 #include "persistence/log/log_store.h"
@@ -24,9 +24,13 @@
 #include "proto/codec.h"
 #include "tests/unit/persistence/remember.h"
 #include "tests/unit/persistence/scratch.h"
+#include "tests/unit/persistence/state_in_tables.h"
 
 namespace gavel::daemon {
 namespace {
+
+constexpr statemachine::TimeMs today = 1'799'107'200'000;  // 5 January 2027.
+constexpr statemachine::TimeMs day = 86'400'000;
 
 namespace fs = std::filesystem;
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
@@ -124,13 +128,13 @@ protected:
         return witnesses;
     }
     static Recovery recovered(std::span<const Witness> witnesses) {
-        auto recovery = recover_from(witnesses, false);
+        auto recovery = recover_from(witnesses, false, today);
         if (!recovery) throw std::runtime_error(recovery.error().what);
         return std::move(*recovery);
     }
     static std::string refusal(const std::vector<fs::path>& folders) {
         const auto witnesses = look(folders);
-        const auto recovery = recover_from(witnesses, false);
+        const auto recovery = recover_from(witnesses, false, today);
         return recovery ? "" : recovery.error().what;
     }
     static std::string value_of(const Machine& machine, const std::string& key) {
@@ -152,7 +156,7 @@ TEST_F(RecoveryTest, ExecutesWhatTheLogHasBeyondTheState) {
     EXPECT_EQ(recovery.state.lock("deploy")->holders.at(0)->token, token);
     EXPECT_EQ(recovery.carried.sure, Slot{4});
     EXPECT_EQ(recovery.carried.unsure, 2U);
-    EXPECT_EQ(recovery.base, 2 * revision_gap);
+    EXPECT_EQ(recovery.base, core::base_at(today, 0));
     EXPECT_EQ(recovery.next_member, 4U);
 }
 
@@ -182,7 +186,7 @@ TEST_F(RecoveryTest, TakesTheEntryOfTheHighestBallot) {
     const auto two =
         leave({.member = 2, .chosen = 5, .executed = 5}, other, {.round = 2, .member = {2}});
 
-    const auto recovery = recover_from(look({one, two}), false);
+    const auto recovery = recover_from(look({one, two}), false, today);
 
     EXPECT_EQ(value_of(recovery->state, "b"), "of a later leader");
 }
@@ -196,10 +200,10 @@ TEST_F(RecoveryTest, SkipsWhatCannotBeDecodedOnlyWhereItIsTold) {
                                                  paxos::ChosenRecord{{9}, undecodable}});
     const auto witnesses = look({folder});
 
-    EXPECT_THAT(recover_from(witnesses, false, 0, {{9}}).error().what,
+    EXPECT_THAT(recover_from(witnesses, false, today, 0, {{9}}).error().what,
                 AllOf(HasSubstr("cannot decode the command in slot 7."),
                       HasSubstr("--skip-slots=7,9 (docs/recovery.md)")));
-    const auto recovery = recover_from(witnesses, false, 0, {{3}, {7}, {8}, {9}});
+    const auto recovery = recover_from(witnesses, false, today, 0, {{3}, {7}, {8}, {9}});
 
     ASSERT_TRUE(recovery) << recovery.error().what;
     EXPECT_EQ(recovery->state.applied(), 9U);
@@ -211,11 +215,11 @@ TEST_F(RecoveryTest, SkipsWhatCannotBeDecodedOnlyWhereItIsTold) {
 }
 
 TEST_F(RecoveryTest, IsNotNeededWhereAMajorityCanStart) {
-    const auto two = recover_from(look({leave({.member = 1}), leave({.member = 2})}), false);
+    const auto two = recover_from(look({leave({.member = 1}), leave({.member = 2})}), false, today);
     EXPECT_TRUE(two->could_go_on);
     EXPECT_EQ(names_of(two->lost), "3 (n3)");
 
-    const auto one = recover_from(look({folder_of(1)}), false);
+    const auto one = recover_from(look({folder_of(1)}), false, today);
     EXPECT_FALSE(one->could_go_on);
     EXPECT_FALSE(one->nothing_chosen_is_lost);
     EXPECT_EQ(names_of(one->lost), "2 (n2), 3 (n3)");
@@ -228,11 +232,11 @@ TEST_F(RecoveryTest, IsNeededWhereAMajorityWouldNotGetPastASlot) {
     auto entries = history();
     entries[4] = put("b", "marked value");
     const auto alone = leave({.executed = 3}, entries);
-    EXPECT_TRUE(recover_from(look({alone}), false)->could_go_on);
+    EXPECT_TRUE(recover_from(look({alone}), false, today)->could_go_on);
     ASSERT_GT(persistence::flip(alone / "log" / "data.mdb", "marked value"), 0U);
 
     for (const bool fill_gaps : {false, true}) {
-        const auto recovery = recover_from(look({alone}), fill_gaps);
+        const auto recovery = recover_from(look({alone}), fill_gaps, today);
 
         EXPECT_FALSE(recovery->could_go_on);
         EXPECT_EQ(recovery->stuck_at, Slot{5});
@@ -249,8 +253,8 @@ TEST_F(RecoveryTest, IsNotNeededWhereAnotherKnowsWhatOneCannotRead) {
     const auto knows = leave({.member = 2, .executed = 3}, entries);
     const auto only_accepted = leave({.member = 3, .chosen = 3, .executed = 3}, entries);
 
-    EXPECT_TRUE(recover_from(look({damaged, knows}), false)->could_go_on);
-    EXPECT_EQ(recover_from(look({damaged, only_accepted}), false)->stuck_at, Slot{5});
+    EXPECT_TRUE(recover_from(look({damaged, knows}), false, today)->could_go_on);
+    EXPECT_EQ(recover_from(look({damaged, only_accepted}), false, today)->stuck_at, Slot{5});
 }
 
 TEST_F(RecoveryTest, DoesNotCountAMemberThatCannotStart) {
@@ -258,17 +262,17 @@ TEST_F(RecoveryTest, DoesNotCountAMemberThatCannotStart) {
     const auto retired = leave({.member = 2});
     EXPECT_TRUE(log_of({.member = 2}).try_to_retire({6}));
 
-    EXPECT_FALSE(recover_from(look({whole, retired}), false)->could_go_on);
+    EXPECT_FALSE(recover_from(look({whole, retired}), false, today)->could_go_on);
 }
 
 // It is an older copy: what it lacks may have been chosen with its vote.
 TEST_F(RecoveryTest, DoesNotTakeTheWordOfAMemberThatWasSetBack) {
     const auto whole = leave({.member = 1});
     const auto copy = leave({.member = 2});
-    EXPECT_TRUE(recover_from(look({whole, copy}), false)->nothing_chosen_is_lost);
+    EXPECT_TRUE(recover_from(look({whole, copy}), false, today)->nothing_chosen_is_lost);
     log_of({.member = 2}).quarantine();
 
-    const auto recovery = recover_from(look({whole, copy}), false);
+    const auto recovery = recover_from(look({whole, copy}), false, today);
 
     EXPECT_FALSE(recovery->could_go_on);
     EXPECT_FALSE(recovery->nothing_chosen_is_lost);
@@ -420,13 +424,13 @@ TEST_F(RecoveryTest, LosesNothingWhereTheLostAloneChoseNothing) {
     const auto one = leave({.member = 1});
     const auto two = leave({.member = 2});
 
-    const auto both = recover_from(look({one, two}), false);
+    const auto both = recover_from(look({one, two}), false, today);
     EXPECT_FALSE(both->could_go_on);
     EXPECT_TRUE(both->nothing_chosen_is_lost);
     EXPECT_THAT(balance_of(*both).lost,
                 ElementsAre(HasSubstr("no acknowledged command"), HasSubstr("1 session")));
 
-    EXPECT_FALSE(recover_from(look({one}), false)->nothing_chosen_is_lost);
+    EXPECT_FALSE(recover_from(look({one}), false, today)->nothing_chosen_is_lost);
 }
 
 // A set that is decided and does not govern yet has to have its majority, too.
@@ -438,7 +442,7 @@ TEST_F(RecoveryTest, LooksAtTheSetsThatAreToCome) {
     const auto one = leave({.member = 1}, entries);
     const auto two = leave({.member = 2}, entries);
 
-    const auto recovery = recover_from(look({one, two}), false);
+    const auto recovery = recover_from(look({one, two}), false, today);
 
     EXPECT_FALSE(recovery->could_go_on) << "of 1 and 3, only 1 is here";
     EXPECT_EQ(names_of(recovery->lost), "3 (n3), 4 (n4)");
@@ -458,7 +462,7 @@ TEST_F(RecoveryTest, BelievesInNoSetThatMayNeverHaveBeenChosen) {
     const auto one = leave({.accepted = 10, .chosen = 2, .executed = 2},
                            with_an_undecided_change({RemoveMember{2}, RemoveMember{3}}));
 
-    const auto recovery = recover_from(look({one}), false);
+    const auto recovery = recover_from(look({one}), false, today);
 
     EXPECT_FALSE(recovery->could_go_on);
     EXPECT_FALSE(recovery->nothing_chosen_is_lost);
@@ -469,7 +473,7 @@ TEST_F(RecoveryTest, GivesANumberThatNobodyIsKnownToHaveHad) {
     const auto folder = leave({});
     remember(log_of({}), 9, {.incarnation = 1, .boot = 1});
 
-    EXPECT_EQ(recover_from(look({folder}), false)->next_member, 10U);
+    EXPECT_EQ(recover_from(look({folder}), false, today)->next_member, 10U);
 }
 
 TEST_F(RecoveryTest, UsesNoStateThatAMajorityFoundWrong) {
@@ -478,7 +482,7 @@ TEST_F(RecoveryTest, UsesNoStateThatAMajorityFoundWrong) {
     log_of({.member = 1}).condemn({3});
     const auto witnesses = look({wrong, behind});
 
-    const auto recovery = recover_from(witnesses, false);
+    const auto recovery = recover_from(witnesses, false, today);
 
     EXPECT_EQ(witnesses[recovery->best].folder, behind);
     EXPECT_EQ(recovery->state.applied(), 6U) << "its log is as good as any";
@@ -487,14 +491,14 @@ TEST_F(RecoveryTest, UsesNoStateThatAMajorityFoundWrong) {
 
 TEST_F(RecoveryTest, UsesWhatIsReadableOfADamagedDirectory) {
     const auto no_state = leave({.member = 1, .chosen = 5, .executed = 5});
-    ASSERT_GT(persistence::flip(no_state / "state" / "data.mdb", "deploy"), 0U);
+    ASSERT_GT(persistence::flip(no_state / "state" / "1-1.rows", "deploy"), 0U);
     const auto no_log = leave({.member = 2, .accepted = 3, .chosen = 3, .executed = 3});
     fs::remove(no_log / "log" / "journal");
     const auto witnesses = look({no_state, no_log});
     EXPECT_THAT(witnesses[0].state_trouble, HasSubstr("corrupt"));
     EXPECT_THAT(witnesses[1].log_trouble, HasSubstr("missing"));
 
-    const auto recovery = recover_from(witnesses, false);
+    const auto recovery = recover_from(witnesses, false, today);
 
     EXPECT_EQ(witnesses[recovery->best].folder, no_log);
     EXPECT_EQ(recovery->state.applied(), 6U);
@@ -524,18 +528,46 @@ TEST_F(RecoveryTest, SaysThatTwoLogsContradictEachOther) {
     EXPECT_THAT(refusal({one, two}), HasSubstr("disagree on the command committed in slot 6"));
 }
 
-TEST(FirstRevision, IsFarBeyondAllThatIsKnown) {
-    EXPECT_EQ(first_revision_beyond({0}), 2 * revision_gap);
-    EXPECT_EQ(first_revision_beyond({revision_gap - 1}), 2 * revision_gap);
-    EXPECT_EQ(first_revision_beyond({revision_gap}), 3 * revision_gap);
-    EXPECT_EQ(first_revision_beyond({revision_max}), std::nullopt);
-    std::uint64_t slot = 1;
-    for (auto base = first_revision_beyond({slot}); base; base = first_revision_beyond({slot})) {
-        ASSERT_GE(*base - slot, revision_gap);
-        ASSERT_LT(*base, revision_max - revision_gap);
-        slot = *base + 7;
-    }
-    EXPECT_GT(slot, revision_max / 2) << "thousands of recoveries";
+TEST(FirstRevision, FollowsTheClockLikeThatOfABootstrap) {
+    const Issued backup{.highest = core::base_at(today - day, 0) + 5'000, .at = today - day / 2};
+
+    EXPECT_EQ(first_revision_beyond(backup, today), core::base_at(today, 0));
+    EXPECT_EQ(first_revision_beyond(backup, today + 1'000), core::base_at(today, 0) + 100'000);
+}
+
+TEST(FirstRevision, IsAboveThatOfARestoreByAnEarlierVersion) {
+    constexpr Revision issued_by_0_3_0 = 8 * revision_gap + 11;
+
+    EXPECT_GT(first_revision_beyond({.highest = 7, .at = today - day}, today), issued_by_0_3_0);
+}
+
+TEST(FirstRevision, GrowsWithEachRestoreOfAClusterThatIsAheadOfTheClock) {
+    const Issued older{.highest = 20 * revision_gap, .at = today - 2 * day};
+    const Issued newer{.highest = older.highest + 1'000'000, .at = today - day};
+
+    const Revision first = first_revision_beyond(newer, today).value();
+
+    EXPECT_GT(first, newer.highest + 100 * day) << "what the cluster may have issued since";
+    EXPECT_EQ(first_revision_beyond(older, today + 1'000), first + 100'000);
+}
+
+TEST(FirstRevision, KeepsAWholeGapIfTheClockIsBehindTheState) {
+    const Issued backup{.highest = core::base_at(today, 0) + 5'000, .at = today};
+
+    for (const statemachine::TimeMs wrong : {statemachine::TimeMs{0}, today - day})
+        EXPECT_GT(first_revision_beyond(backup, wrong), backup.highest + revision_gap);
+}
+
+TEST(FirstRevision, GoesAheadOfTheClockOnlyIfItMustBeAboveAHigherNumber) {
+    const Revision base = core::base_at(today, 0);
+
+    EXPECT_EQ(first_revision_beyond({.highest = 7, .at = today, .above = base - 1}, today), base);
+    EXPECT_GT(first_revision_beyond({.highest = 7, .at = today, .above = base}, today), base);
+}
+
+TEST(FirstRevision, StaysExactlyReadable) {
+    EXPECT_EQ(first_revision_beyond({.highest = revision_max, .at = today}, today), std::nullopt);
+    EXPECT_EQ(first_revision_beyond({.above = revision_max}, today), std::nullopt);
 }
 
 // ---- The command --------------------------------------------------------------------------------
@@ -557,8 +589,8 @@ protected:
     }
     // Expects that it is refused, in one line, and that nothing is made.
     std::string refused(std::vector<std::string> arguments) {
-        arguments.insert(arguments.end(),
-                         {"--make-cluster", fresh.string(), "--peer-address", "127.0.0.1:7504"});
+        arguments.insert(arguments.end(), {"--make-cluster", fresh.string(), "--peer-address",
+                                           "127.0.0.1:7504", "--access", "open"});
         const Outcome outcome = run(arguments);
         EXPECT_EQ(outcome.code, 1);
         EXPECT_EQ(std::ranges::count(outcome.err, '\n'), 1) << outcome.err;
@@ -567,8 +599,9 @@ protected:
         return outcome.err;
     }
     std::vector<std::string> making(const fs::path& from) const {
-        return {"--data-dir",     from.string(),    "--make-cluster", fresh.string(),
-                "--peer-address", "127.0.0.1:7504", "--accept-loss",  old_cluster};
+        return {
+            "--data-dir",     from.string(),   "--make-cluster", fresh.string(), "--peer-address",
+            "127.0.0.1:7504", "--accept-loss", old_cluster,      "--access",     "open"};
     }
 
     fs::path fresh = scratch.path() / "fresh";
@@ -624,6 +657,11 @@ TEST_F(RecoverCommand, EndsByItselfWhateverPageOfTheStateIsDamaged) {
     std::vector<Entry> entries;
     for (int i = 0; i < 60; ++i) entries.push_back(put(std::to_string(i), std::string(300, 'x')));
     const auto folder = leave({.accepted = 60, .chosen = 60, .executed = 60}, entries);
+    std::vector<statemachine::Row> rows;
+    auto state = StateStore::open_to_read(folder).value();
+    const auto globals =
+        state.load([&rows](statemachine::Row row) { rows.push_back(std::move(row)); });
+    persistence::write_state_in_tables(folder, state.owner(), rows, {*globals.value()});
     const auto file = folder / "state" / "data.mdb";
     const std::string whole = persistence::file_bytes(file);
     ASSERT_GT(whole.size(), 12 * page);
@@ -641,12 +679,11 @@ TEST_F(RecoverCommand, EndsByItselfWhateverPageOfTheStateIsDamaged) {
     }
 }
 
-TEST_F(RecoverCommand, SaysToWaitThoughItKnowsNoSession) {
+TEST_F(RecoverCommand, PausesLocksThoughItKnowsNoSession) {
     const Outcome outcome = run(
         making(leave({.chosen = 1, .executed = 1}, std::vector(history().size(), put("a", "1")))));
 
-    EXPECT_THAT(outcome.out, HasSubstr("Wait until the longest TTL that any client uses"))
-        << outcome.err;
+    EXPECT_THAT(outcome.out, HasSubstr("grants no locks in its first 60s")) << outcome.err;
 }
 
 TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
@@ -656,7 +693,7 @@ TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
 
     EXPECT_EQ(outcome.code, 0) << outcome.err;
     EXPECT_THAT(outcome.out, AllOf(HasSubstr("member 4 (n1), the only member of cluster"),
-                                   HasSubstr("Wait until 30s")));
+                                   HasSubstr("grants no locks in its first 60s")));
     const LogStore log = LogStore::open({fresh, small_map}, std::nullopt).value();
     EXPECT_EQ(log.identity().member, 4U);
     EXPECT_NE(log.identity().cluster_id, old_cluster);
@@ -666,8 +703,9 @@ TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
     const auto globals = store.load([&](Row row) { machine.load(std::move(row)); }).value();
     ASSERT_TRUE(machine.finish_load(*globals));
     EXPECT_THAT(outcome.out, HasSubstr("above " + std::to_string(machine.applied())));
-    EXPECT_EQ(machine.applied() % revision_gap, 0U);
-    EXPECT_GT(machine.applied(), core::base_at(wall_now(), 0)) << "and one founded anew meanwhile";
+    EXPECT_GT(machine.applied(), core::base_at(wall_now() - 60'000, 0)) << "it follows the clock";
+    EXPECT_EQ(machine.globals().level, statemachine::newest_level);
+    EXPECT_NE(machine.globals().locks_paused_until, 0);
     EXPECT_EQ(value_of(machine, "b"), "2");
     EXPECT_FALSE(machine.is_live("deploy", token)) << "no token of before is live";
     EXPECT_EQ(machine.lock("deploy")->lock->last_release->token, token);
@@ -682,7 +720,7 @@ TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
 TEST_F(RecoveryTest, BeginsBeyondWhatAnEarlierRecoveryGaveOut) {
     const auto witnesses = look({leave({})});
 
-    EXPECT_EQ(recover_from(witnesses, false, 2 * revision_gap + 17)->base, 4 * revision_gap);
+    EXPECT_GT(recover_from(witnesses, false, today, 20 * revision_gap)->base, 21 * revision_gap);
 }
 
 // Alpha commands may be open at once, the last of which shows the gap.
@@ -695,7 +733,7 @@ TEST_F(RecoveryTest, FillsAGapOfFewerSlotsThanAlpha) {
             .commit(std::vector<paxos::Record>{
                 paxos::AcceptRecord{{7 + gap}, {{.round = 1, .member = {1}}, {value}}}});
 
-        const auto recovery = recover_from(look({folder}), true);
+        const auto recovery = recover_from(look({folder}), true, today);
 
         EXPECT_EQ(value_of(recovery->state, "b"), gap == 7 ? "behind the gap" : "2");
     }
@@ -898,10 +936,10 @@ TEST(RecoverReport, GivesValidStartCommandsWithAndWithoutTls) {
     }
 }
 
-TEST(RecoverReport, SuggestsTheAccessOptionOnlyIfAccessControlWasEnabled) {
+TEST(RecoverReport, NeverSuggestsAnOpenCluster) {
     EXPECT_THAT(create_instructions("c", *statemachine::closed_access_state()),
                 HasSubstr("--accept-loss c --access keep\n"));
-    EXPECT_THAT(create_instructions("c", {}), testing::EndsWith("--accept-loss c\n"));
+    EXPECT_THAT(create_instructions("c", {}), HasSubstr("--accept-loss c --access reset\n"));
 }
 
 TEST(RecoverReport, QuotesPathsForTheShell) {

@@ -1,4 +1,4 @@
-#include "daemon/node/startup_queue.h"
+#include "daemon/node/request_dispatcher.h"
 
 #include <gmock/gmock.h>
 

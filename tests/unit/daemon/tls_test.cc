@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "daemon/config/parse_options.h"
-#include "daemon/tls/certificate_expiry.h"
-#include "daemon/tls/recent_clients.h"
+#include "daemon/tls/credential_checks.h"
+#include "daemon/tls/tls_manager.h"
 
 namespace gavel::daemon {
 namespace {

@@ -16,12 +16,15 @@ using Call = Operation<Lock::Input, Lock::Output>;
 
 Verdict verdict_on_sharing(const History<Lock>& history) { return check(Lock{}, history).verdict; }
 
+enum class Clients : std::uint8_t { readers_and_writers, only_writers };
+
 // Gives histories of one lock that are right: clients with a session each, some of which lapse
 // unseen, writers among them, and answers of which some are lost.
 class RightSharingServer {
 public:
-    RightSharingServer(std::uint64_t seed, std::uint64_t limit, std::uint64_t lost_percent)
-        : prng_(seed), limit_(limit), lost_percent_(lost_percent) {}
+    RightSharingServer(std::uint64_t seed, Clients kind, std::uint64_t limit,
+                       std::uint64_t lost_percent)
+        : prng_(seed), kind_(kind), limit_(limit), lost_percent_(lost_percent) {}
 
     History<Lock> serve(std::size_t operations, std::size_t clients) {
         History<Lock> history;
@@ -60,6 +63,9 @@ private:
         switch (prng_.below(7)) {
             case 0:
             case 1:
+                if (kind_ == Clients::only_writers) {
+                    return acquire(session, Lock::acquire_alone(session));
+                }
                 return acquire(session, Lock::acquire(session, limit_));
             case 2:
                 return acquire(session, Lock::acquire_alone(session));
@@ -100,6 +106,7 @@ private:
     }
 
     Prng prng_;
+    Clients kind_;
     std::uint64_t limit_;
     std::uint64_t lost_percent_;
     std::int64_t now_{100};
@@ -109,11 +116,16 @@ private:
     bool delayed_{};
 };
 
-TEST(SharedLockHistory, IsJudgedAsTheDefinitionSays) {
+class RandomLockHistory : public testing::TestWithParam<Clients> {};
+
+INSTANTIATE_TEST_SUITE_P(Of, RandomLockHistory,
+                         testing::Values(Clients::readers_and_writers, Clients::only_writers));
+
+TEST_P(RandomLockHistory, IsJudgedAsTheDefinitionSays) {
     int broken = 0;
     for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
         Prng prng{seed};
-        History<Lock> history = RightSharingServer{seed, seed % 3, 30}.serve(5, 3);
+        History<Lock> history = RightSharingServer{seed, GetParam(), seed % 3, 30}.serve(5, 3);
         while (history.size() > 6) history.pop_back();
         if (prng.chance(70)) {
             auto& output = history[prng.below(history.size())].output;
@@ -131,9 +143,10 @@ TEST(SharedLockHistory, IsJudgedAsTheDefinitionSays) {
     EXPECT_LT(broken, 800);
 }
 
-TEST(SharedLockHistory, PassesWhateverARightServerAnswers) {
+TEST_P(RandomLockHistory, PassesWhateverARightServerAnswers) {
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-        const History<Lock> history = RightSharingServer{seed, seed % 4, 3}.serve(300, 8);
+        const History<Lock> history =
+            RightSharingServer{seed, GetParam(), seed % 4, 3}.serve(300, 8);
 
         const Report report = check(Lock{}, history);
 
@@ -142,9 +155,9 @@ TEST(SharedLockHistory, PassesWhateverARightServerAnswers) {
     }
 }
 
-TEST(SharedLockHistory, FailsWhenOneRefusalAmongManyWasAGrant) {
+TEST_P(RandomLockHistory, FailsWhenOneRefusalAmongManyWasAGrant) {
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-        History<Lock> history = RightSharingServer{seed, 2, 3}.serve(300, 8);
+        History<Lock> history = RightSharingServer{seed, GetParam(), 2, 3}.serve(300, 8);
         const auto held = std::find_if(history.begin() + 150, history.end(), [](const auto& one) {
             return one.returned != never && one.input.kind == Lock::Input::Kind::acquire &&
                    one.input.alone && one.output.kind == Lock::Output::Kind::held &&

@@ -13,14 +13,15 @@
 
 #include "base/prng.h"
 #include "persistence/failure.h"
-#include "persistence/log/journal.h"
-#include "persistence/log/log_store.h"
 #include "persistence/lmdb/owner.h"
 #include "persistence/lmdb/record.h"
+#include "persistence/log/journal.h"
+#include "persistence/log/log_store.h"
 #include "persistence/state/state_store.h"
 #include "persistence/survivor.h"
 #include "proto/codec.h"
 #include "tests/unit/persistence/scratch.h"
+#include "tests/unit/persistence/state_in_tables.h"
 
 namespace gavel::persistence {
 namespace {
@@ -131,8 +132,8 @@ TEST_F(DataDirectory, OfANewerFormatIsRefusedAndLeftAlone) {
     }
     const std::string before = file_bytes(log_file);
 
-    EXPECT_THAT(refusal(), HasSubstr("format level 9, but this gaveld supports levels up to 8"));
-    EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 9"));
+    EXPECT_THAT(refusal(), HasSubstr("format level 10, but this gaveld supports levels up to 9"));
+    EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 10"));
     EXPECT_EQ(file_bytes(log_file), before);
 }
 
@@ -279,7 +280,7 @@ TEST_F(DataDirectory, CutOffInTheMiddleIsRefused) {
 
 // LMDB does not write what one transaction takes at the end of the file and gives back: here some
 // pages of long values in whose place others were chosen.
-TEST_F(DataDirectory, ThatLacksNothingButFreePagesIsWholeAndIsLengthened) {
+TEST_F(DataDirectory, ThatLacksNothingButFreePagesIsWhole) {
     Prng prng(1);
     const auto some_value = [&prng] {
         return paxos::Value{std::string(prng.chance(50) ? prng.below(300'000) : 9, 'v')};
@@ -305,14 +306,12 @@ TEST_F(DataDirectory, ThatLacksNothingButFreePagesIsWholeAndIsLengthened) {
         const auto last = std::max(number_at_front(file.substr(last_page_at)),
                                    number_at_front(file.substr(page + last_page_at)));
         whole = (last + 1) * page;
-        ASSERT_GE(file.size(), whole) << "the program of level 1 would refuse it";
         written = (file.find_last_not_of('\0') / page + 1) * page;
     }
     ASSERT_LT(written, whole) << "else nothing was tried";
     fs::resize_file(log_file, written);
 
     EXPECT_EQ(refusal(), "");
-    EXPECT_GE(fs::file_size(log_file), whole);
 }
 
 TEST_F(DataDirectory, WithADamagedIdentityIsRefused) {
@@ -608,8 +607,7 @@ TEST_F(Storage, EndsTheProcessWhenItsMapIsFull) {
     };
 
     EXPECT_EXIT(fill_up(), ExitedWithCode(storage_exit_code),
-                "^gaveld: the log storage failed to .*MDB_MAP_FULL.*larger --log-map-size or "
-                "--state-map-size\\.\n$");
+                "^gaveld: the log storage failed to .*MDB_MAP_FULL.*larger --log-map-size\\.\n$");
 
     // What was committed before is all there, and a larger map lets it go on.
     LogStore log = LogStore::open({data, small_map}, std::nullopt).value();
@@ -656,20 +654,14 @@ TEST_F(Storage, ThatFailsUnderTwoThreadsAtOnceEndsTheProcess) {
 }
 
 TEST_F(Storage, OfTheStateEndsTheProcessToo) {
-    const auto fill_up = [this] {
-        StateStore state = StateStore::open({data, sample_identity(), 1 << 20}).value();
-        std::vector<statemachine::Row> rows;
-        for (int i = 0; i < 5'000; ++i) {
-            const std::string key = std::to_string(100'000 + i);
-            rows.push_back({{statemachine::Table::keys, key},
-                            std::make_shared<const statemachine::KeyValue>(statemachine::KeyValue{
-                                .key = key, .value = std::string(900, 'v')})});
-        }
-        state.commit(rows, {.applied = 1});
+    const auto fail = [this] {
+        StateStore state = StateStore::open({data, sample_identity(), small_map}).value();
+        fs::create_directory(data / "state/1-1.rows.new");
+        state.commit({}, {.applied = 1});
     };
 
-    EXPECT_EXIT(fill_up(), ExitedWithCode(storage_exit_code),
-                "^gaveld: the state storage failed to .*MDB_MAP_FULL");
+    EXPECT_EXIT(fail(), ExitedWithCode(storage_exit_code),
+                "^gaveld: the state storage failed to create a row file");
 
     const auto globals = StateStore::open({data, sample_identity(), small_map})
                              .value()
@@ -680,7 +672,6 @@ TEST_F(Storage, OfTheStateEndsTheProcessToo) {
 // As a page that the disk does not give; gaveld says what to do then.
 TEST_F(Storage, OfTheStateWithABlankPageIsAsOneThatCannotBeRead) {
     {
-        StateStore state = StateStore::open({data, sample_identity(), small_map}).value();
         std::vector<statemachine::Row> rows;
         for (int i = 0; i < 100; ++i) {
             const std::string key = std::to_string(100'000 + i);
@@ -688,7 +679,7 @@ TEST_F(Storage, OfTheStateWithABlankPageIsAsOneThatCannotBeRead) {
                             std::make_shared<const statemachine::KeyValue>(statemachine::KeyValue{
                                 .key = key, .value = std::string(900, 'v')})});
         }
-        state.commit(rows, {.applied = 1});
+        write_state_in_tables(data, sample_identity(), rows, {{.applied = 1}});
     }
     const fs::path file = data / "state" / "data.mdb";
     std::string bytes = file_bytes(file);

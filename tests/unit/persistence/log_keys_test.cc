@@ -126,7 +126,9 @@ TEST_F(LogWithGaps, IsRefusedWhenTheKeyOfItsLastPieceIsTooLow) {
 }
 
 TEST_F(LogWithGaps, IsUnusableForARecoveryIfAKeyIsCorrupt) {
-    { const StateStore state = StateStore::open({data, sample_identity(), small_map}).value(); }
+    {
+        const StateStore state = StateStore::open({data, sample_identity(), small_map}).value();
+    }
     corrupt_key(11, 1);
 
     const auto log = Survivor::open(data).value().read_log(std::nullopt);

@@ -1,4 +1,4 @@
-#include "persistence/state/merge_plan.h"
+#include "persistence/state/compactor.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "persistence/state/parallel_jobs.h"
+#include "persistence/state/row_reading.h"
 
 #include <gtest/gtest.h>
 

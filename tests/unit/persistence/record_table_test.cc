@@ -162,7 +162,9 @@ TEST_F(Records, FillHalfAMapForEverWhateverTheirSizes) {
         ASSERT_NO_THROW(put(key, std::string(size, 'v'))) << round << ": " << bytes;
         there.emplace_back(key, size);
         bytes += size;
-        highest = std::max<std::size_t>(highest, environment_.bytes_reached());
+        MDB_envinfo info{};
+        ASSERT_EQ(mdb_env_info(environment_.get(), &info), MDB_SUCCESS);
+        highest = std::max(highest, (info.me_last_pgno + 1) * environment_.page_bytes());
     }
     EXPECT_LT(highest, map_bytes / 8 * 7);
 }

@@ -87,7 +87,7 @@ TEST_F(RowLoading, GivesKeysInTheFormOfTheTable) {
 
     ASSERT_TRUE(open().load_prepared([&kept](PreparedRows rows) {
         std::move(rows).drain([&kept](const auto&) { ++kept; },
-                              [](const statemachine::Row&, std::uint64_t) { FAIL(); });
+                              [](const statemachine::Row&, auto) { FAIL(); });
     }));
 
     EXPECT_EQ(kept, 6'000U);

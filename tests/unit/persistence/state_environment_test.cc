@@ -10,16 +10,15 @@
 namespace gavel::persistence {
 namespace {
 
-TEST(StateEnvironment, StoresAMarkAfterItWasClosed) {
+TEST(StateEnvironment, KeepsItsHighestMark) {
     const ScratchFolder folder;
     StateEnvironment environment(folder.path() / "state");
-    ASSERT_FALSE(environment.open(sample_identity(), small_map, 0));
-    environment.close();
+    ASSERT_FALSE(environment.open(sample_identity()));
+    const RowFolder rows(environment.path());
 
-    environment.mark(statemachine::newest_level, false);
-    environment.mark(statemachine::first_level, false);
+    environment.mark(statemachine::newest_level, rows);
+    environment.mark(statemachine::first_level, rows);
 
-    EXPECT_EQ(environment.handle(), nullptr);
     StateEnvironment reader(environment.path());
     ASSERT_FALSE(reader.open_read_only(std::nullopt));
     EXPECT_EQ(reader.marked(), statemachine::newest_level);
@@ -30,10 +29,10 @@ TEST(StateEnvironment, RejectsAnotherOwner) {
     const ScratchFolder folder;
     const auto path = folder.path() / "state";
     Identity owner = sample_identity();
-    ASSERT_FALSE(StateEnvironment(path).open(owner, small_map, 0));
+    ASSERT_FALSE(StateEnvironment(path).open(owner));
     ++owner.incarnation;
 
-    const auto error = StateEnvironment(path).open(owner, small_map, 0);
+    const auto error = StateEnvironment(path).open(owner);
 
     EXPECT_TRUE(error && error->is_of_another);
 }

@@ -22,8 +22,6 @@ protected:
     // Maps each key to the size of its new value, or to nothing for a deletion.
     using Changes = std::map<std::string, std::optional<std::size_t>>;
 
-    void SetUp() override { owner.format_level = statemachine::files_level; }
-
     StateStore& open() {
         store_.reset();
         return store_.emplace(
@@ -57,7 +55,7 @@ protected:
         store().replace(rows, {.applied = slot});
     }
     void tidy() {
-        while (store().wants_tidying()) ASSERT_FALSE(store().tidy());
+        while (store().wants_tidying()) store().tidy();
     }
 
     static Changes many(std::size_t count, std::optional<std::size_t> size) {
@@ -97,7 +95,7 @@ protected:
         std::set<std::string> found;
         for (const auto& entry : std::filesystem::directory_iterator(path_of(""))) {
             const std::string name = entry.path().filename();
-            if (name.find(".rows") != std::string::npos) found.insert(name);
+            if (name.contains(".rows")) found.insert(name);
         }
         return found;
     }

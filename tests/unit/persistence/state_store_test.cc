@@ -5,7 +5,6 @@
 
 #include <atomic>
 #include <csignal>
-#include <fstream>
 #include <map>
 #include <set>
 #include <thread>
@@ -63,22 +62,20 @@ TEST_F(State, ThatIsFreshHoldsNothing) {
     EXPECT_FALSE(globals->has_value());
 }
 
-// The table of access is made by a commit of its own, before that of its first rows.
-TEST_F(State, IsAsBeforeAfterAKillBehindTheMakingOfATable) {
+TEST_F(State, IsAsBeforeAfterAKillDuringACommit) {
     const Row key = key_row("k", "v");
-    const Row policy{policy_row("p"), std::make_shared<const Policy>(Policy{.name = "p"})};
     const Globals before{.applied = 1, .alpha = 8};
-    const Globals after{.applied = 2, .alpha = 8, .level = access_level};
+    const Globals after{.applied = 2, .alpha = 8};
+    const std::vector<Row> large{key_row("large", std::string(200'000, 'v'))};
     store().commit(std::vector<Row>{key}, before);
 
-    EXPECT_EXIT(store().commit(std::vector<Row>{policy}, after, [] { std::raise(SIGKILL); }),
+    EXPECT_EXIT(store().commit(large, after, [] { std::raise(SIGKILL); }),
                 testing::KilledBySignal(SIGKILL), "");
 
-    EXPECT_EQ(store().marked(), access_level) << "the table was made";
     EXPECT_EQ(store().load([](const Row&) {}).value(), before);
     EXPECT_EQ(rows_of(store()), (Rows{{key.key, proto::encode(key.value)}}));
-    store().commit(std::vector<Row>{policy}, after);
-    EXPECT_TRUE(rows_of(store()).contains(policy.key));
+    store().commit(large, after);
+    EXPECT_TRUE(rows_of(store()).contains(large[0].key));
 }
 
 TEST_F(State, GivesBackTheRowsAndTheGlobalsTheyBelongTo) {
@@ -110,10 +107,10 @@ TEST_F(State, IsAtAnyMomentThatOfOneSlot) {
 
     std::set<Revision> seen;
     while (!done) {
-        Revision modified = 0;
-        const auto globals = state.load(
-            [&](const Row& row) { modified = std::get<Ptr<KeyValue>>(row.value)->modified; });
-        EXPECT_EQ(globals.value()->applied, modified);
+        const auto reader = state.snapshot().value();
+        const auto row = proto::decode_row(Table::keys, reader->read({}, 1'000)->rows.at(0).value);
+        const Revision modified = std::get<Ptr<KeyValue>>(*row)->modified;
+        EXPECT_EQ(reader->globals().applied, modified);
         seen.insert(modified);
     }
     writer.join();
@@ -121,7 +118,7 @@ TEST_F(State, IsAtAnyMomentThatOfOneSlot) {
     EXPECT_GT(seen.size(), 1U);
 }
 
-TEST_F(State, GivesKeysAsViewsButForThoseInPieces) {
+TEST_F(State, GivesKeysAsViews) {
     auto state = store();
     std::vector<Row> rows;
     for (int number = 10'000; number < 15'000; ++number) {
@@ -142,14 +139,14 @@ TEST_F(State, GivesKeysAsViewsButForThoseInPieces) {
                 expect_next(key_view_of(*key->copy()));
                 ++views;
             },
-            [&](const Row& row, std::uint64_t) {
+            [&](const Row& row, auto) {
                 expect_next(key_view_of(*std::get<Ptr<KeyValue>>(row.value)));
             });
     });
 
     EXPECT_TRUE(globals.has_value());
     EXPECT_EQ(next, 5'000U);
-    EXPECT_EQ(views, 4'900U);
+    EXPECT_EQ(views, 5'000U);
 }
 
 TEST_F(State, MovesItsAppliedSlotWithoutAnyRow) {
@@ -197,35 +194,6 @@ TEST_F(State, IsAlwaysWhatTheLastCommitLeft) {
         }
         ASSERT_EQ(rows_of(*state), model) << applied;
     }
-}
-
-// One cursor writes them all, while pages split and merge under it and tables become empty.
-TEST_F(State, TakesLongRunsOfNeighboursThatGrowShrinkAndGo) {
-    Prng prng(2);
-    Rows model;
-    StateStore state = store();
-    const auto empty_bytes = state.bytes_used();
-    constexpr Revision last = 40;
-    for (Revision applied = 1; applied <= last; ++applied) {
-        const bool removes_all = applied % 10 == 0;
-        const auto touched = prng.between(5, 100), removed = prng.below(100);
-        std::vector<Row> rows;
-        for (int number = 1'000; number < 3'000; ++number) {
-            const std::string key = std::to_string(number);
-            if (!removes_all && prng.below(100) >= touched) continue;
-            if (removes_all || prng.below(100) < removed) {
-                rows.push_back(gone(Table::keys, key));
-                model.erase(rows.back().key);
-                continue;
-            }
-            const auto bytes = prng.below(prng.chance(10) ? 10'000 : 300);
-            rows.push_back(key_row(key, std::string(bytes, 'x'), applied));
-            model[rows.back().key] = proto::encode(rows.back().value);
-        }
-        state.commit(rows, {.applied = applied});
-        ASSERT_TRUE(rows_of(state) == model) << applied;
-    }
-    EXPECT_EQ(state.bytes_used(), empty_bytes) << "no piece is left";
 }
 
 TEST_F(State, TakesTheLongestKeysAndValues) {
@@ -290,34 +258,6 @@ TEST_F(State, IsHandedOnInPiecesAsItWasAtOneSlot) {
     EXPECT_NE(rows_of(state), then);
 }
 
-// A page above the rows holds the first key of each of their pages, and no sum covers it.
-TEST_F(State, IsNeitherHandedOnInPartNorLoadedWhenASearchGoesAstray) {
-    StateStore state = store();
-    std::vector<Row> rows;
-    for (int i = 10; i < 60; ++i)
-        rows.push_back(key_row("key-" + std::to_string(i), std::string(900, 'v')));
-    state.commit(rows, {.applied = 5});
-    const auto file = folder.path() / "state" / "data.mdb";
-    const std::string bytes = file_bytes(file);
-    constexpr std::size_t page = 4'096;
-    constexpr std::size_t flags = 10;  // In the page's head.
-    std::size_t branch = 2 * page;
-    while (bytes.at(branch + flags) != 1) branch += page;
-    const auto separator = branch + bytes.substr(branch, page).rfind("key-");
-    std::fstream(file, std::ios::in | std::ios::out).seekp(static_cast<std::streamoff>(separator))
-        << 'K';
-
-    EXPECT_FALSE(state.snapshot().value()->read({Table::keys, "key-10"}, 1 << 20));
-    EXPECT_FALSE(state.load([](const Row&) {}));
-}
-
-TEST_F(State, DoesNotForgetThatItWasReplacedWhenTheKeyOfThatIsDamaged) {
-    store().replace({}, {.applied = 5});
-    ASSERT_GT(flip(folder.path() / "state" / "data.mdb", "replaced"), 0U);
-
-    EXPECT_FALSE(store().load([](const Row&) {}));
-}
-
 TEST_F(State, IsHandedOnTableByTableInTheirOrder) {
     const std::vector<Row> rows = {
         {{Table::schemas, "/a"},
@@ -337,7 +277,6 @@ TEST_F(State, IsHandedOnTableByTableInTheirOrder) {
     EXPECT_EQ(read_all(*reader, 1), rows_of(state)) << "row by row";
 }
 
-// A large commit opens the environment anew, unless a snapshot reads from it.
 TEST_F(State, StaysWholeOverLargeCommitsBesideReaders) {
     StateStore state = store();
     const auto commit = [&](Revision slot) {
@@ -381,82 +320,6 @@ TEST_F(State, IsHandedOnByOtherThreads) {
     EXPECT_EQ(found, then);
 }
 
-// While it is written the old one is still there; but not what the last commit replaced.
-TEST_F(State, IsReplacedByOneAsLargeInAMapOfLittleMoreThanBoth) {
-    constexpr int keys = 185;  // Of ten pages each: 45 % of the map.
-    StateStore state = StateStore::open({folder.path(), sample_identity(), 16 << 20}).value();
-    Revision slot = 0;
-    const auto rows = [&](int from, int to) {
-        std::vector<Row> some;
-        for (int key = from; key < to; ++key) {
-            some.push_back(key_row(std::to_string(1'000 + key), std::string(40'000, 'v'), slot));
-        }
-        return some;
-    };
-    for (int from = 0; from < keys; from += 37) {
-        state.commit(rows(from, from + 37), {.applied = ++slot});
-    }
-    state.commit(rows(0, 50), {.applied = ++slot});
-
-    state.replace(rows(0, keys), {.applied = ++slot});
-
-    EXPECT_EQ(rows_of(state).size(), 185U);
-    EXPECT_EQ(state.replaced(), slot);
-
-    // By then what the old state had can be used.
-    state.commit(rows(0, 50), {.applied = ++slot});
-    EXPECT_EQ(rows_of(state).size(), 185U);
-}
-
-// A caller that cannot keep a state to half of the map says so.
-TEST_F(State, IsReplacedByOneForWhichThereIsRoomOnlyBeyondTheMap) {
-    constexpr std::uint64_t map_bytes = 16 << 20;
-    const auto rows = [](Revision slot) {
-        std::vector<Row> all;
-        for (int key = 1'000; key < 1'250; ++key) {
-            all.push_back(key_row(std::to_string(key), std::string(40'000, 'v'), slot));
-        }
-        return all;
-    };
-    {
-        StateStore state =
-            StateStore::open({folder.path(), sample_identity(), map_bytes, map_bytes}).value();
-        EXPECT_EQ(state.map_bytes(), map_bytes);
-        state.commit(rows(1), {.applied = 1});
-
-        state.replace(rows(2), {.applied = 2});
-
-        EXPECT_EQ(rows_of(state).size(), 250U);
-    }
-    // An older gaveld opens it with the map alone.
-    StateStore state = StateStore::open({folder.path(), sample_identity(), map_bytes}).value();
-    state.commit(std::vector<Row>{rows(3).front()}, {.applied = 3});
-    EXPECT_EQ(rows_of(state).size(), 250U);
-}
-
-// What is free again for all who write does not count, however large the file has become.
-TEST_F(State, KnowsWhatOpenSnapshotsHold) {
-    constexpr std::size_t bytes = 400'000;
-    StateStore state = store();
-    Revision slot = 0;
-    const auto commit = [&] {
-        state.commit(std::vector<Row>{key_row("k", std::string(bytes, 'v'))}, {.applied = ++slot});
-    };
-    for (int i = 0; i < 5; ++i) commit();
-    EXPECT_EQ(state.bytes_held(), 0U);
-
-    auto first = state.snapshot().value();
-    const auto begun = state.bytes_held();
-    commit();
-    const auto second = state.snapshot().value();
-    commit();
-    EXPECT_GE(state.bytes_held(), begun + 2 * bytes);
-
-    first.reset();
-    EXPECT_LT(state.bytes_held(), begun + 2 * bytes);
-    EXPECT_GE(state.bytes_held(), bytes);
-}
-
 TEST_F(State, ThatIsFreshOrEmptyIsHandedOnLikewise) {
     StateStore state = store();
     EXPECT_EQ(state.snapshot().value(), nullptr);
@@ -466,21 +329,6 @@ TEST_F(State, ThatIsFreshOrEmptyIsHandedOnLikewise) {
 
     EXPECT_TRUE(piece->last);
     EXPECT_THAT(piece->rows, IsEmpty());
-}
-
-TEST_F(State, WithADamagedRowIsNotHandedOn) {
-    for (const std::size_t before : {0U, 10'000U}) {  // The second stands in pieces.
-        StateStore state = store();
-        const std::string value = std::string(before, 'v') + "marked value a";
-        state.commit(std::vector<Row>{key_row("a", value)}, {.applied = 1});
-        ASSERT_GT(flip(folder.path() / "state" / "data.mdb", "marked value a"), 0U);
-
-        const auto piece = state.snapshot().value()->read({}, 1'000);
-
-        ASSERT_FALSE(piece.has_value()) << before;
-        EXPECT_THAT(piece.error().what, HasSubstr("table 'keys' is corrupt"));
-        EXPECT_FALSE(state.load([](const Row&) {}).has_value());
-    }
 }
 
 TEST_F(State, ThatIsReplacedHoldsWhatReplacedItAndNothingElse) {
@@ -503,21 +351,6 @@ TEST_F(State, ThatIsReplacedHoldsWhatReplacedItAndNothingElse) {
     EXPECT_EQ(state.replaced(), 90U);
 }
 
-// Both stand in pieces, which are numbered anew.
-TEST_F(State, ThatIsReplacedKeepsItsLongRowsWhereTheOldGlobalsWereLong) {
-    std::vector<RemovedMember> removed(64, {.id = 4, .name = std::string(label_bytes_max, 'm')});
-    const std::vector<Row> rows = {key_row("k", std::string(100'000, 'v'), 90)};
-    StateStore state = store();
-    state.commit({}, {.applied = 5, .removed = removed});
-
-    for (const Revision applied : {90U, 91U}) {
-        state.replace(rows, {.applied = applied, .removed = removed});
-
-        EXPECT_EQ(rows_of(state), (Rows{{rows[0].key, proto::encode(rows[0].value)}}));
-        EXPECT_EQ(state.load([](const Row&) {}).value()->removed, removed);
-    }
-}
-
 TEST_F(State, OfAnotherOwnerIsRefused) {
     store().commit({}, {.applied = 1});
     Identity stranger = sample_identity();
@@ -526,24 +359,6 @@ TEST_F(State, OfAnotherOwnerIsRefused) {
     const auto opened = StateStore::open({folder.path(), stranger, state_map});
 
     EXPECT_THAT(opened.error().what, HasSubstr("but the log in the same data directory does not"));
-}
-
-TEST_F(State, WithADamagedRowSaysWhichAndGivesNoGlobals) {
-    store().commit(std::vector<Row>{key_row("a", "marked value a"), key_row("b", "marked value b")},
-                   {.applied = 1});
-    ASSERT_GT(flip(folder.path() / "state" / "data.mdb", "marked value b"), 0U);
-
-    const auto globals = store().load([](const Row&) {});
-
-    EXPECT_THAT(globals.error().what, HasSubstr("row 2 of the state table 'keys' is corrupt"));
-}
-
-TEST_F(State, WithDamagedGlobalsSaysSo) {
-    const std::string marker(40, 'm');
-    store().commit({}, {.applied = 1, .epochs = {{1, 1, {{1, marker, marker, Role::voter}}}}});
-    ASSERT_GT(flip(folder.path() / "state" / "data.mdb", marker), 0U);
-
-    EXPECT_THAT(store().load([](const Row&) {}).error().what, HasSubstr("metadata is corrupt"));
 }
 
 TEST_F(State, IsNotChangedByBeingOpenedAndRead) {

@@ -100,7 +100,6 @@ TEST_F(SurvivorTest, TellsWhatAStartWouldFind) {
     EXPECT_THAT(
         found.others,
         ElementsAre(Pair(3, proto::Acquaintance{.incarnation = 5, .boot = 2, .mutual = true})));
-    EXPECT_GE(survivor.state_map_bytes(), small_map);
 }
 
 TEST_F(SurvivorTest, IsReadWhereItsWritersMapFindsNoAddresses) {
@@ -178,7 +177,7 @@ TEST_F(SurvivorTest, GivesItsStateWhenItsLogIsDamaged) {
 
 TEST_F(SurvivorTest, GivesItsLogWhenItsStateIsDamaged) {
     leave_a_member(1);
-    ASSERT_GT(flip(data / "state" / "data.mdb", "marked row"), 0U);
+    ASSERT_GT(flip(data / "state" / "1-1.rows", "marked row"), 0U);
 
     const Survivor survivor = Survivor::open(data).value();
 
@@ -255,8 +254,8 @@ protected:
     static constexpr statemachine::Revision base = 2'000'000'000'000;
 
     std::optional<StorageError> make() {
-        return make_member({data, sample_identity(), small_map},
-                           std::vector<Row>{surviving_row("k", "v")}, Globals{.applied = base});
+        return make_member({data, sample_identity()}, std::vector<Row>{surviving_row("k", "v")},
+                           Globals{.applied = base});
     }
     std::string refusal() {
         const auto error = make();

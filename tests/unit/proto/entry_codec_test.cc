@@ -146,6 +146,8 @@ TEST(EntryCodec, HoldsIssuersAndSignInsToTheirLimits) {
             SetIssuer{{.name = "n", .audience = field}},
             SetIssuer{{.name = "n", .keys = text(issuer_keys_bytes_max)}},
             SetIssuer{{.name = "n", .rules = std::vector<ClaimRule>(rules_per_issuer_max + more)}},
+            SetIssuer{{.name = "n", .keys_url = field}},
+            SetIssuer{{.name = "n", .keys_ca = text(issuer_ca_bytes_max)}},
             SetIssuer{{.name = "n", .token_ttl = time(sign_in_ttl_ms_max)}},
             with_rule({.claims = std::vector<ClaimPattern>(claims_per_rule_max + more)}),
             with_rule({.claims = {{.claim = field}}}),

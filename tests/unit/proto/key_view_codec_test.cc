@@ -53,7 +53,7 @@ TEST(KeyViewCodec, ReadsEveryKeyThatIsWrittenWithTheHashOfItsRow) {
     }
 }
 
-TEST(KeyViewCodec, AcceptsNothingThatProtobufDecodesDifferently) {
+TEST(KeyViewCodec, AcceptsNothingThatDecodesDifferentlyAsARow) {
     Prng prng(2);
     int taken = 0;
     for (int i = 0; i < 100'000; ++i) {
@@ -71,13 +71,17 @@ TEST(KeyViewCodec, AcceptsNothingThatProtobufDecodesDifferently) {
     EXPECT_LT(taken, 99'000);
 }
 
+TEST(KeyViewCodec, ReadsFieldsInAnyOrder) {
+    EXPECT_EQ(view_key_row("\x30\x02\x28\x01"),
+              (statemachine::KeyView{.created = 1, .modified = 2}));
+}
+
 TEST(KeyViewCodec, RejectsNonCanonicalEncodings) {
     using namespace std::string_literals;
     EXPECT_TRUE(view_key_row("\x28\x01"s));
     EXPECT_FALSE(view_key_row("\x28\x00"s)) << "a default";
     EXPECT_FALSE(view_key_row("\x28\x81\x00"s)) << "a padded number";
     EXPECT_FALSE(view_key_row("\x28\x01\x28\x01"s)) << "a field twice";
-    EXPECT_FALSE(view_key_row("\x30\x01\x28\x01"s)) << "another order";
     EXPECT_FALSE(view_key_row("\x28" + std::string(9, '\xff') + "\x02")) << "more than 64 bits";
     EXPECT_FALSE(view_key_row("\x6a\x40" + std::string(64, 'i'))) << "a long identity";
 }

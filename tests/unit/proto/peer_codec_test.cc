@@ -217,5 +217,15 @@ TEST(PeerCodec, NeitherHaltsOnDamagedBytesNorTakesThemAsTheyAreNot) {
     }
 }
 
+TEST(PeerCodec, AcceptsAnAlarmCodeOfALaterVersion) {
+    std::string bytes = encode(Condition{.alarms = {make_alarm(AlarmCode::disk_full)}});
+    bytes.replace(bytes.find("disk-full"), 4, "tape");
+
+    const Alarm alarm = std::get<Condition>(decode_peer_message(bytes).value()).alarms.at(0);
+
+    EXPECT_EQ(alarm,
+              (Alarm{AlarmCode::unknown, AlarmSeverity::critical, 0, {{"text", "tape-full"}}}));
+}
+
 }  // namespace
 }  // namespace gavel::proto

@@ -147,6 +147,7 @@ std::vector<Command> command_samples() {
         ChangeMembers{},
         PinMembers{.pins = {{.member = 1, .incarnation = ~0ULL}, {.member = 2, .incarnation = 7}}},
         PinMembers{},
+        PinMembers{.keys = {{.member = 1, .sha256 = std::string(key_digest_bytes_max, 'A')}}},
         Transact{.compares = {{Compare::Kind::exists, "k", 0, {}},
                               {Compare::Kind::absent, "k", 0, {}},
                               {Compare::Kind::revision, "k", 7, {}},
@@ -210,6 +211,8 @@ std::vector<Command> command_samples() {
         ChangeAccess{SetPolicy{tenant_policy_sample()}},
         ChangeAccess{SetIdentity{{.name = "i", .allowance = allowance_sample}}},
         ChangeAccess{SetIssuer{issuer_sample()}},
+        ChangeAccess{
+            SetIssuer{{.name = "ci", .keys_url = "https://issuer/keys", .keys_ca = "pem"}}},
         ChangeAccess{RemoveIssuer{"k8s"}},
         ChangeAccess{SignIn{~0ULL, std::string(32, 'd'), "i", origin_sample(), 7, true}},
         ChangeAccess{RotateToken{~0ULL, std::string(32, 'd'), 9}},
@@ -219,6 +222,12 @@ std::vector<Command> command_samples() {
         OpenSession{.consul = ConsulTerms{}},
         OpenSession{.name = "s", .ttl = 2, .consul = ConsulTerms{"n1", 1, true, "1ms", -1}},
         EndKeyDelays{7, 8},
+        EndSession{9, Intervention{}},
+        EndSession{9, Intervention{"ann", "hung", true}},
+        ChangeAccess{RemoveIdentity{"i"}, {}, true, {"ann", "left", true}},
+        ChangeAccess{SignIn{1, std::string(32, 'd'), "i", origin_sample(), 7, false, true}},
+        DeleteKey{.key = "k", .guard = Guard{"a/b", 12, 7, 2}},
+        ResumeLocks{},
         ConsulTransact{},
         ConsulTransact{
             {{ConsulOperation::Verb::lock, "a//", "v", "a/b", ~0ULL, 3, unknown_session, 5},
@@ -425,6 +434,8 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                                                   .metadata = "{}",
                                                                   .created_at = 4})},
         {Table::sessions, std::make_shared<const Session>(Session{.ends_with_locks = true})},
+        {Table::sessions,
+         std::make_shared<const Session>(Session{.dismissed = 5, .dismissed_identity = "ops"})},
         {Table::holders, std::make_shared<const Holder>(Holder{.lock = "a",
                                                                .session = 1,
                                                                .token = 2,
@@ -493,6 +504,8 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
     add_of_access(AccessToken{1, std::string(32, 'd'), "i", "", "note", 2, 3, 4, 5});
     add_of_access(tenant_policy_sample());
     add_of_access(Identity{.name = "i", .allowance = allowance_sample});
+    add_of_access(Identity{.name = "i", .policies = {"p"}, .assigned = {3}});
+    add_of_access(Policy{"p", {{.name = "a/", .verbs = 1, .read_granted = 3}}});
     add_of_access(issuer_sample());
     add_of_access(AccessToken{.digest = std::string(32, 'd'),
                               .identity = "i",
@@ -571,7 +584,11 @@ Globals globals_sample() {
         .keys_changed = 14,
         .sessions_changed = 15,
         .clients_floor = 16,
-        .clients_floor_at = 17};
+        .clients_floor_at = 17,
+        .inherited_fingerprint = 18,
+        .locks_paused_until = 19,
+        .longest_leases = {20, 21, 22},
+        .member_keys = {{3, "AB", true}}};
 }
 
 Entry random_entry(Prng& prng) {

@@ -22,7 +22,6 @@ TEST(LogCodec, GivesBackEntries) {
     }
 }
 
-// They are written by hand, and read by the generated code.
 TEST(LogCodec, WritesTheBytesOfTheSchema) {
     EXPECT_EQ(encode(paxos::LogEntry{{{9, {1}}, {"put"}}, true}),
               "\x08\x81\x80\x24\x10\x01\x1A\x03put");
@@ -143,7 +142,7 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_EQ(after.outcome, before.outcome);
         }
     }
-    EXPECT_EQ(compared, 29U);
+    EXPECT_EQ(compared, 32U);
 }
 
 TEST(RowCodec, RefusesAnUnknownTableAndARecordWithoutItsOutcome) {

@@ -47,8 +47,8 @@ TEST_F(LargestChange, TakesALockFromAllWhoShareItAndHandsItToAsManyOthers) {
                                                    .mode = statemachine::LockMode::shared});
     }
 
-    const auto taken =
-        desk.remove("/v1/locks/" + lock + "?force=true&reason=" + label + "&author=" + label);
+    const auto taken = desk.remove(
+        "/v1/locks/" + lock + "?force=true&ask_first=false&reason=" + label + "&author=" + label);
 
     ASSERT_EQ(taken->status(), 200U) << taken->answer->body;
     EXPECT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], limits.holders_per_lock);
@@ -72,7 +72,8 @@ TEST_F(LargestChange, TakesALockFromTheMostHoldersOfLevel8AndStaysInTheHistory) 
     ASSERT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], holders);
 
     const auto taken = desk.remove(
-        "/v1/locks/" + lock + "?force=true&reason=" + label + "&author=" + label, {admin});
+        "/v1/locks/" + lock + "?force=true&ask_first=false&reason=" + label + "&author=" + label,
+        {admin});
 
     ASSERT_EQ(taken->status(), 200U) << taken->answer->body;
     EXPECT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], limits.grants_per_command);

@@ -151,16 +151,15 @@ PeerMessage draw(std::size_t kind, BoundaryValues& values) {
             return KeepAliveAnswer{values.number(), KeepAliveAnswer::Verdict::not_leader,
                                    values.duration(), values.number()};
         case 18:
-            return MemberReport{values.number(),
-                                values.text(label_bytes_max),
-                                values.text(label_bytes_max),
-                                values.list(state_hashes_max,
-                                            [&] {
-                                                return StateHash{values.number(), values.number()};
-                                            }),
-                                values.number(),
-                                values.either(),
-                                values.either()};
+            return MemberReport{
+                values.number(),
+                values.text(label_bytes_max),
+                values.text(label_bytes_max),
+                values.list(state_hashes_max,
+                            [&] { return StateHash{values.number(), values.number()}; }),
+                values.number(),
+                values.either(),
+                values.either()};
         case 19:
             return LeasesAsk{values.number(),
                              values.list(leases_max, [&] { return values.number(); })};

@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "api/consul/ids.h"
-#include "api/consul/request.h"
+#include "api/consul/entries.h"
+#include "api/consul/messages.h"
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "base/address.h"
@@ -40,9 +40,7 @@ std::string joined(const std::vector<std::string>& parts) {
 
 DrawnRequest RequestGenerator::next(const Machine& state) {
     drawn_ = {};
-    key_name_bytes_ = state.globals().level >= statemachine::long_names_level
-                          ? statemachine::key_name_bytes_max
-                          : statemachine::name_bytes_max;
+    has_long_names_ = state.globals().level >= statemachine::long_names_level;
     if (state.globals().level >= statemachine::consul_level && prng_.chance(25)) {
         consul_request(state);
         return std::move(drawn_);
@@ -127,7 +125,7 @@ std::string RequestGenerator::text(std::size_t most) {
 // There are only a few names of each length, so that requests interact.
 std::string RequestGenerator::name(char kind) {
     std::string name = std::string(1, kind) + '/' + std::to_string(prng_.below(3));
-    name.resize(around(3, kind == 'l' ? statemachine::name_bytes_max : key_name_bytes_), 'n');
+    name.resize(kind == 'l' ? around(3, statemachine::name_bytes_max) : key_name_size(3), 'n');
     return name;
 }
 
@@ -193,10 +191,16 @@ void RequestGenerator::add_condition(const Machine& state) {
     add_header(prng_.chance(20) ? "if-match" : "if-none-match", tags);
 }
 
-std::string RequestGenerator::mode_and_limit(const Machine& state) {
+// No log of an earlier level has a long name.
+std::size_t RequestGenerator::key_name_size(std::size_t least) {
+    if (!has_long_names_) return statemachine::name_bytes_max;
+    return around(least, statemachine::key_name_bytes_max);
+}
+
+std::string RequestGenerator::mode_and_limit() {
     if (prng_.chance(50)) return field("mode", text_of(prng_.chance(50) ? "shared" : "exclusive"));
     return field("limit",
-                 std::to_string(around(1, holders_max(state_limits, state.globals().level))));
+                 std::to_string(around(1, holders_max(state_limits, statemachine::newest_level))));
 }
 
 void RequestGenerator::open_session() {
@@ -218,10 +222,19 @@ void RequestGenerator::open_session() {
 
 void RequestGenerator::end_session(const Machine& state) {
     drawn_.request = {.method = Method::remove, .target = "/v1/sessions/" + session(state)};
+    if (state.globals().level < statemachine::one_holder_level || prng_.chance(30)) return;
+    if (prng_.chance(40)) {
+        drawn_.request.target = "/v1/lock-pause";
+        drawn_.is_at_socket = true;
+        return;
+    }
+    drawn_.request.target +=
+        "?force=true&reason=" + percent_encode(text(statemachine::label_bytes_max)) +
+        "&author=" + percent_encode(text(statemachine::label_bytes_max));
 }
 
 void RequestGenerator::acquire(const Machine& state) {
-    std::vector<std::string> fields{mode_and_limit(state)};
+    std::vector<std::string> fields{mode_and_limit()};
     std::string query = "?wait=" + duration(milliseconds(0), options_.wait_max);
     if (prng_.chance(20)) {
         query += "&ttl=" + duration(options_.ttl_min, options_.ttl_max);
@@ -241,7 +254,7 @@ void RequestGenerator::acquire_several(const Machine& state) {
     for (auto count = around(1, statemachine::locks_per_command_max); count > 0; --count) {
         std::string lock = "l/" + std::to_string(count % 10) + std::to_string(count);
         if (prng_.chance(20)) lock.resize(around(lock.size(), statemachine::name_bytes_max), 'n');
-        locks.push_back('{' + field("name", text_of(lock)) + ',' + mode_and_limit(state) + '}');
+        locks.push_back('{' + field("name", text_of(lock)) + ',' + mode_and_limit() + '}');
     }
     std::vector<std::string> fields{field("locks", '[' + joined(locks) + ']')};
     if (prng_.chance(20)) {
@@ -262,6 +275,8 @@ void RequestGenerator::release(const Machine& state) {
     if (prng_.chance(50)) {
         query = "?force=true&reason=" + percent_encode(text(statemachine::label_bytes_max)) +
                 "&author=" + percent_encode(text(statemachine::label_bytes_max));
+        if (state.globals().level < statemachine::graceful_locks_level || prng_.chance(50))
+            query += "&ask_first=false";
     }
     const auto locks = state.locks("", "", 5, {});
     const std::string lock = locks.empty() || prng_.chance(30) ? name('l') : locks.back().name;
@@ -332,7 +347,7 @@ void RequestGenerator::transact(const Machine& state) {
         }
         // Each key is written at most once in a branch.
         std::string key = "k/" + std::to_string(part % 10) + std::to_string(part);
-        if (prng_.chance(10)) key.resize(around(key.size(), key_name_bytes_), 'n');
+        if (prng_.chance(10)) key.resize(key_name_size(key.size()), 'n');
         // A transaction without a write is a read, and would produce no command.
         lists[part < conditions + otherwise ? 1 : 2].push_back(operation(key, part + 1 == parts));
     }
@@ -505,7 +520,7 @@ void RequestGenerator::set_issuer() {
     for (auto count = around(1, statemachine::claims_per_rule_max); count > 0; --count)
         claims.push_back(field("c" + std::to_string(count), pattern));
     const std::string rule =
-        '{' + field("claims", '{' + joined(claims) + '}') + R"(,"identity":"a"})";
+        '{' + field("claims", '{' + joined(claims) + '}') + R"(,"identity":"a${c1}"})";
     const std::vector rules(around(1, statemachine::rules_per_issuer_max), rule);
     const std::string key =
         R"({"kty":"OKP","crv":"Ed25519","x":")" + std::string(42, 'B') + R"(A"})";

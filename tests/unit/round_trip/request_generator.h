@@ -40,7 +40,8 @@ private:
     void add_note();
     void add_guard(const statemachine::Machine& state);
     void add_condition(const statemachine::Machine& state);
-    std::string mode_and_limit(const statemachine::Machine& state);
+    std::size_t key_name_size(std::size_t least);
+    std::string mode_and_limit();
 
     void open_session();
     void end_session(const statemachine::Machine& state);
@@ -63,8 +64,8 @@ private:
     Prng prng_;
     api::ServerOptions options_{};
     DrawnRequest drawn_{};
+    bool has_long_names_ = false;
     std::uint64_t added_members_ = 0;
-    std::size_t key_name_bytes_ = 0;  // This is the limit at the state's level.
 };
 
 }  // namespace gavel

@@ -42,7 +42,7 @@ void send_requests(std::uint64_t seed, Coverage& coverage) {
     // The watch history is short, so that it gets gaps.
     Desk desk({.access = {.peers_need_tls = true}},
               {.history_changes = 64, .retained_history_bytes = 100'000});
-    desk.gateway.refuses_what_the_level_lacks = true;  // The core rejects long names below level 8.
+    desk.gateway.refuses_what_the_level_lacks = true;
     desk.gateway.on_applied = [&round_trip](const auto& entry, const auto& applied) {
         round_trip.take(entry, applied);
     };

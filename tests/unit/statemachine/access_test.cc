@@ -144,6 +144,70 @@ TEST_F(Access, RequiresTheHistoryVerbForARollbackConditionFromLevel7On) {
     }
 }
 
+TEST_F(Access, RequiresTheHistoryVerbForEveryRollbackFromLevel9On) {
+    const Caller writer = add_identity("writer", {{Realm::config, "", verb::read | verb::write}});
+    for (const FormatLevel level : {tenant_level, one_holder_level}) {
+        driver.run(RaiseLevel{level, driver.machine().globals().epochs.back().number});
+        const RollBack back{.target = "a", .to = driver.machine().applied()};
+
+        EXPECT_EQ(is_denied(as(writer, back)), level == one_holder_level);
+    }
+}
+
+TEST_F(Access, ReadsFromTheRevisionOfTheGrantWhateverElseChanges) {
+    driver.run(RaiseLevel{one_holder_level, driver.machine().globals().epochs.back().number});
+    const auto set = [&](AccessChange what) {
+        change(std::move(what));
+        return driver.machine().applied();
+    };
+    const auto readable_from = [&](const char* key) {
+        return driver.machine().access()->rights_of_name("app")->readable_from(key, false);
+    };
+    const Rule a{Realm::config, "a/", verb::read};
+    const Rule all{Realm::config, "", verb::read};
+    change(EnableAccess{});
+    set(SetPolicy{{"p", {a}}});
+    set(SetPolicy{{"q", {{Realm::config, "q", verb::read}}}});
+    const Revision created = set(SetIdentity{{"app", {"p"}}});
+    const Revision assigned = set(SetIdentity{{"app", {"q", "p"}}});
+    EXPECT_EQ(readable_from("q"), assigned);
+
+    const Revision widened = set(SetPolicy{{"p", {all, a}}});
+    set(SetPolicy{{"p", {a, all}}});
+    EXPECT_EQ(readable_from("a/1"), created);
+    EXPECT_EQ(readable_from("b"), widened);
+
+    set(SetPolicy{{"p"}});
+    const Revision restored = set(SetPolicy{{"p", {a}}});
+    EXPECT_EQ(readable_from("a/1"), restored);
+    set(SetPolicy{{"p", {{Realm::config, "a/", verb::read | verb::history}}}});
+    EXPECT_EQ(readable_from("a/1"), 0U);
+}
+
+TEST(Rights, OfATemplateShareThePolicyAndEqualThoseOfItsExpansion) {
+    using Kind = Permission::Kind;
+    const auto identity = std::make_shared<const Identity>(Identity{.name = "ab"});
+    for (const char* name : {"${identity}", "a/${identity}/", "${identity}${identity}/b"}) {
+        const auto policy =
+            std::make_shared<const Policy>(Policy{"p", {{Realm::config, name, verb::read, true}}});
+        const Rights shared(identity, {policy});
+        const Rule expanded = shared.expand(policy->rules[0]);
+        const Rights literal(identity, {std::make_shared<const Policy>(Policy{"p", {expanded}})});
+
+        EXPECT_EQ(shared.grant_of({Kind::name, Realm::config, verb::read, expanded.name})->policy,
+                  policy.get());
+        for (const char* text : {"", "a", "ab", "abc", "a/", "a/a", "a/ab", "a/ab/", "a/ab/c",
+                                 "a/ac/", "abab/", "abab/b", "abab/bc", name}) {
+            for (const Kind kind : {Kind::name, Kind::prefix, Kind::some}) {
+                const Permission need{kind, Realm::config, verb::read, text};
+                EXPECT_EQ(shared.allows(need), literal.allows(need)) << name << ' ' << text;
+            }
+            EXPECT_EQ(shared.scope(Realm::config, verb::read, text),
+                      literal.scope(Realm::config, verb::read, text));
+        }
+    }
+}
+
 TEST_F(Access, IsEnabledOnlyAtTheSocketAndHasNoRowsBefore) {
     EXPECT_EQ(as({}, ChangeAccess{EnableAccess{}}), Outcome(Denied{Why::not_at_socket}));
     EXPECT_EQ(change(SetPolicy{{"p"}}), Outcome(AccessRefused{Reason::off}));
@@ -221,7 +285,7 @@ TEST_F(Access, LetsAClientWithItsFirstTokenKeepItsLockAndRepeatItsWrite) {
     EXPECT_EQ(run(app, PutKey{.key = "k"}, "once").revision, written.revision);
     EXPECT_TRUE(is_denied(run({}, PutKey{.key = "k"}, "once").outcome));
     EXPECT_FALSE(driver.machine().denial_of_keep_alive(app, session));
-    EXPECT_FALSE(driver.machine().denial_of_keep_alive({}, session));
+    EXPECT_TRUE(driver.machine().denial_of_keep_alive({}, session));
     EXPECT_FALSE(is_denied(as({}, ReleaseLock{.name = "l", .session = session})));
 }
 

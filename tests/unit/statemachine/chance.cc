@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "statemachine/keys/content_types.h"
+
 namespace gavel::statemachine {
 
 Entry Chance::entry(const Machine& machine) {
@@ -21,6 +23,7 @@ Entry Chance::entry(const Machine& machine) {
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
     if (machine.globals().level >= graceful_locks_level) add_level_5(entry);
     if (level_ >= sequence_level) add_level_8(machine, entry);
+    if (machine.globals().level >= one_holder_level) add_level_9(entry);
     if (prng_.chance(10) && !sent_.empty()) return sent_[prng_.below(sent_.size())];
     sent_.push_back(entry);
     if (sent_.size() > 20) sent_.pop_front();
@@ -123,6 +126,34 @@ void Chance::add_level_8(const Machine& machine, Entry& entry) {
         }
     };
     std::visit(describe_session, entry.command);
+}
+
+void Chance::add_level_9(Entry& entry) {
+    const auto add = [this]<class Kind>(Kind& command) {
+        if constexpr (requires { command.intervention; }) {
+            if (percent(40)) command.intervention = Intervention{"ann", "why", percent(40)};
+        }
+        if constexpr (requires { command.guard; }) {
+            if (command.guard) command.guard->locks_held = prng_.below(3);
+        }
+        if constexpr (std::is_same_v<Kind, DeletePrefix>) {
+            if (percent(50)) command.key += '/';
+        }
+        if constexpr (std::is_same_v<Kind, PinMembers>) {
+            const auto letter = static_cast<char>('a' + prng_.below(4));
+            command.keys = {
+                {static_cast<MemberNumber>(1 + prng_.below(4)), std::string(32, letter)}};
+        }
+        if constexpr (std::is_same_v<Kind, RollBack>) {
+            if (command.is_prefix && percent(30)) command.except = {name("key/", 6)};
+        }
+    };
+    std::visit(add, entry.command);
+    if (std::holds_alternative<PinMembers>(entry.command) && percent(30))
+        entry.command = ResumeLocks{};
+    for_each_put(entry.command, [this](auto& put) {
+        if (percent(30)) put.form = static_cast<ValueForm>(1 + prng_.below(3));
+    });
 }
 
 // Usually a client's next write. Some are retries, delayed attempts, or have a revision that is

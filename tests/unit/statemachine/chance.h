@@ -86,6 +86,7 @@ private:
     void add_level_5(Entry& entry);
     void add_level_6(const Machine& machine, Entry& entry);
     void add_level_8(const Machine& machine, Entry& entry);
+    void add_level_9(Entry& entry);
     std::string sequenced_key(const Machine& machine);
     ConsulOperation consul_operation(const Machine& machine);
     Caller caller(const Machine& machine, SessionId session);

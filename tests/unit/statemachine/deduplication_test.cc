@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "statemachine/deduplication/sequenced_key.h"
+#include "statemachine/deduplication/client_sequences.h"
 #include "statemachine/deduplication/write_records.h"
 #include "statemachine/refounding.h"
 #include "tests/unit/statemachine/driver.h"

@@ -27,6 +27,23 @@ TEST(Key, IsCreatedWithVersionOne) {
                                                         .modified_at = driver.now()}));
 }
 
+TEST(Key, KeepsItsTypeUnlessAPutStatesOneAndRejectsAValueThatIsInvalidForIt) {
+    Driver driver;
+    const auto type_after = [&](const std::string& type, ValueForm form) -> std::string {
+        const Outcome outcome =
+            driver.outcome(PutKey{.key = "k", .content_type = type, .form = form});
+        if (std::holds_alternative<SchemaChanged>(outcome)) return "rejected";
+        return std::string(driver.machine().key("k")->content_type);
+    };
+
+    EXPECT_EQ(type_after("a/b+JSON; v=1", ValueForm::json), "a/b+JSON; v=1");
+    EXPECT_EQ(type_after("text/plain", ValueForm::json), "a/b+JSON; v=1");
+    EXPECT_EQ(type_after("text/plain", ValueForm::text), "rejected");
+    EXPECT_EQ(type_after("text/csv;charset=UTF-8", ValueForm::stated), "text/csv;charset=UTF-8");
+    EXPECT_EQ(type_after("application/json", ValueForm::json), "text/csv;charset=UTF-8");
+    EXPECT_EQ(type_after("image/png", ValueForm::bytes), "rejected");
+}
+
 TEST(Key, KeepsWhenItWasCreatedAndCountsItsVersions) {
     Driver driver;
     driver.put("a", "1");

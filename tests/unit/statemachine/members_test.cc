@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 
 #include "driver.h"
+#include "statemachine/members.h"
+#include "statemachine/refounding.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -207,6 +209,35 @@ TEST_F(MembersTest, ArePinnedInPendingEpochsToo) {
     driver.run(PinMembers{{{1, 11}}});
     EXPECT_EQ(newest().members[0].incarnation, 11U);
     EXPECT_EQ(governing().members[0].incarnation, 11U);
+}
+
+TEST_F(MembersTest, HaveTheirKeysRevokedOnceTheirRemovalGovernsUnlessAnotherMemberSharesThem) {
+    driver.run(PinMembers{.keys = {{1, "shared"}, {2, "shared"}, {2, "old"}, {9, "unknown"}}});
+    change({RemoveMember{2}});
+    driver.run(PinMembers{.keys = {{2, "new"}}});
+    EXPECT_THAT(revoked_keys(globals()), IsEmpty());
+
+    pass_window();
+
+    EXPECT_THAT(revoked_keys(globals()),
+                ElementsAre(MemberKey{2, "old", true}, MemberKey{2, "new", true}));
+}
+
+TEST_F(MembersTest, KeepOnlyTheirNewestKeys) {
+    for (std::size_t number = 0; number <= keys_per_member_max; ++number)
+        driver.run(PinMembers{.keys = {{1, std::to_string(number)}}});
+
+    ASSERT_THAT(globals().member_keys, SizeIs(keys_per_member_max));
+    EXPECT_EQ(globals().member_keys.front().sha256, "1");
+}
+
+TEST_F(MembersTest, KeepTheirKeysValidInARecoveryWhileThoseOfRemovedMembersStayRevoked) {
+    driver.run(PinMembers{.keys = {{1, "replaced"}, {2, "removed"}}});
+    change({RemoveMember{2}});
+
+    const Globals recovered = refound(driver.machine(), 1'000, {.id = 9, .name = "n"}).globals;
+
+    EXPECT_THAT(revoked_keys(recovered), ElementsAre(MemberKey{2, "removed", true}));
 }
 
 TEST_F(MembersTest, MayWantToVote) {

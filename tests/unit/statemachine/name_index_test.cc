@@ -28,7 +28,6 @@ TEST(NameIndex, FindsWhatASetWouldWhileItGrowsAndShrinks) {
             expected.insert(name);
         } else if (prng.chance(step < 100'000 ? 20 : 100)) {
             ASSERT_EQ(**found, name);
-            ASSERT_NE(index.guess(name), nullptr);
             index.erase(**found);
             expected.erase(name);
         }

@@ -1,5 +1,3 @@
-#include "statemachine/containers/named_table.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -8,6 +6,7 @@
 #include <utility>
 
 #include "base/prng.h"
+#include "statemachine/containers/name_index.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -56,7 +56,7 @@ TEST(PreparedRows, OfMoreKeysThanAreAllIndexedAreFoundAsTheTableShrinks) {
     PreparedRows rows;
     for (std::size_t number = 0; number < count; ++number)
         rows.add(KeyView{.key = std::to_string(1'000'000 + number), .version = 1});
-    globals.rows_hash = rows.hash();
+    globals.rows_hash = rows.sums().hash;
     driver.machine().load_prepared(std::move(rows));
     ASSERT_TRUE(driver.machine().finish_load(globals));
 

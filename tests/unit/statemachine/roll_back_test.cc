@@ -242,7 +242,7 @@ TEST_P(RandomRollBack, LeavesTheStateOfItsRevision) {
                 const auto was = then.find(key), is = before.find(key);
                 const bool ephemeral = (was != then.end() && was->second.ephemeral) ||
                                        (is != before.end() && is->second.ephemeral);
-                if (!covered || ephemeral) continue;
+                if (!covered || ephemeral || std::ranges::count(command->except, key) > 0) continue;
                 expected.erase(key);
                 if (was != then.end()) expected.insert(*was);
             }
@@ -252,6 +252,33 @@ TEST_P(RandomRollBack, LeavesTheStateOfItsRevision) {
     }
     EXPECT_GT(changed, 0);
     EXPECT_GT(refused, 0);
+}
+
+TEST_P(RandomRollBack, AndEveryDeleteHasTheOutcomeOfItsPreview) {
+    Chance chance(GetParam());
+    Driver driver;
+    driver.run(RaiseLevel{newest_level, driver.machine().globals().epochs.back().number});
+    int compared = 0;
+    for (int i = 0; i < 600; ++i) {
+        const Entry entry = chance.entry(driver.machine());
+        const Command& command = entry.command;
+        const bool has_dry_run = std::holds_alternative<RollBack>(command) ||
+                                 std::holds_alternative<DeleteKey>(command) ||
+                                 std::holds_alternative<DeletePrefix>(command);
+        if (!has_dry_run || driver.machine().denial({}, command)) {
+            driver.run(entry);
+            continue;
+        }
+        const auto rows = driver.machine().rows();
+        const Applied preview = driver.machine().look(command);
+        ASSERT_EQ(driver.machine().rows().size(), rows.size());
+        driver.machine().check_invariants();
+        const Applied applied = driver.run(command);
+        ASSERT_EQ(preview.outcome, applied.outcome) << "command " << i;
+        ASSERT_EQ(preview.events.size(), applied.events.size());
+        ++compared;
+    }
+    EXPECT_GT(compared, 0);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, RandomRollBack, testing::Range<std::uint64_t>(1, 21));

@@ -40,6 +40,7 @@ TEST(RowHash, DependsOnEachFieldOfASession) {
              [](Session& s) { s.ttl = 1; }, [](Session& s) { s.lock_delay = 1; },
              [](Session& s) { s.metadata = "x"; }, [](Session& s) { s.created_at = 1; },
              [](Session& s) { s.ends_with_locks = true; },
+             [](Session& s) { s.dismissed_identity = "x"; },
              [](Session& s) { s.ending = ReleaseReason::session_ended; },
              [](Session& s) { s.ending = ReleaseReason::session_expired; }});
 }
@@ -308,6 +309,11 @@ std::vector<std::function<void(T&)>> with_each_limit() {
     return variations;
 }
 
+TEST(RowHash, DependsOnTheRevisionsOfGrants) {
+    expect_told_apart<Identity>({.policies = {"p"}}, {[](Identity& i) { i.assigned = {1}; }});
+    expect_told_apart<Policy>({.rules = {{}}}, {[](Policy& p) { p.rules[0].read_granted = 1; }});
+}
+
 TEST(RowHash, DependsOnEachLimitAndOnWhichRuleIsATemplate) {
     expect_told_apart<Identity>({}, with_each_limit<Identity>());
     expect_told_apart<Policy>({}, with_each_limit<Policy>());
@@ -325,7 +331,8 @@ TEST(RowHash, DependsOnEachFieldOfAnIssuerAndOfATokensOrigin) {
          [](Issuer& i) { i.rules[0].claims[0].claim = "x"; },
          [](Issuer& i) { i.rules[0].claims[0].pattern = "x"; },
          [](Issuer& i) { i.rules[0].identity = "x"; }, [](Issuer& i) { i.token_ttl = 1; },
-         [](Issuer& i) { i.revision = 1; }});
+         [](Issuer& i) { i.revision = 1; }, [](Issuer& i) { i.keys_url = "x"; },
+         [](Issuer& i) { i.keys_ca = "x"; }});
     expect_told_apart<AccessToken>(
         {.origin = SignInOrigin{}},
         {[](AccessToken& t) { t.origin.reset(); },
@@ -341,6 +348,17 @@ TEST(StateHash, DependsOnEverythingThatBelongsToNoRow) {
         [](Globals& g) { g.applied = 1; },
         [](Globals& g) { g.clients_floor = 1; },
         [](Globals& g) { g.clients_floor_at = 1; },
+        [](Globals& g) { g.inherited_fingerprint = 1; },
+        [](Globals& g) { g.locks_paused_until = 1; },
+        [](Globals& g) {
+            g.member_keys = {{1, "A"}};
+        },
+        [](Globals& g) {
+            g.member_keys = {{1, "A", true}};
+        },
+        [](Globals& g) { g.longest_leases.current = 1; },
+        [](Globals& g) { g.longest_leases.previous = 1; },
+        [](Globals& g) { g.longest_leases.period_began = 1; },
         [](Globals& g) { g.time = 1; },
         [](Globals& g) { g.leader_start = 1; },
         [](Globals& g) { g.founded_at = 1; },

@@ -289,6 +289,32 @@ TEST_F(TokenRegistry, RevokesARotatedTokenAndItsWaitAtOnceWithoutAGrace) {
     EXPECT_EQ(driver.machine().queue_length("l"), 0U);
 }
 
+TEST_F(TokenRegistry, RevokesBothHalvesOfARotationFromLevel9On) {
+    for (const bool is_level_9 : {false, true}) {
+        if (is_level_9)
+            as({}, RaiseLevel{one_holder_level, driver.machine().globals().epochs.back().number});
+        const TokenId unrelated = token_of(add_token("app"));
+        const TokenId old = token_of(add_token("app"));
+        const TokenId next = token_of(rotate(old));
+
+        EXPECT_EQ(token_of(change(RemoveToken{old})), is_level_9 ? next : 0);
+
+        EXPECT_EQ(is_valid(next), !is_level_9);
+        EXPECT_TRUE(is_valid(unrelated));
+    }
+}
+
+TEST_F(TokenRegistry, DoesNotReplaceASuccessorThatHasBeenUsed) {
+    as({}, RaiseLevel{one_holder_level, driver.machine().globals().epochs.back().number});
+    const TokenId old = token_of(add_token("app"));
+    rotate(old);
+    const TokenId next = token_of(rotate(old));
+    as({}, NoteTokenUses{{next}});
+
+    EXPECT_EQ(rotate(old), Outcome(AccessRefused{Reason::not_rotatable}));
+    EXPECT_TRUE(is_valid(next));
+}
+
 TEST_F(TokenRegistry, RotatesTheLastOperatorsToken) {
     change(SetIdentity{{"admin", {"operators"}}});
     const TokenId next = token_of(rotate(token_of(add_token("admin"))));

@@ -152,6 +152,7 @@ TEST(Timeline, KeepsSoManyVersionsOfAKeyAndSaysFromWhenOnItIsKnown) {
 
     EXPECT_EQ(at(driver.machine(), "a", 1), "410 from 2");
     EXPECT_EQ(at(driver.machine(), "a", 2), "2");
+    EXPECT_EQ(at(driver.machine(), "a", 0), "-") << "its later values tell when it was created";
     EXPECT_EQ(at(driver.machine(), "b", 1), "-") << "what is not known of one key is of another";
     EXPECT_EQ(driver.machine().globals().versions_floor, 0U);
 
@@ -303,7 +304,9 @@ TEST_P(RandomPast, IsReadExactlyOrSaidToBeForgotten) {
             for (const char* key : {"key/0", "key/1", "key/5", "never"}) {
                 const KeyAt found = machine.key_at(key, revision);
                 const Revision oldest = machine.key_changes(key, ~0ULL, 1).oldest;
-                ASSERT_EQ(found.known, revision >= oldest) << key << " at " << revision;
+                // Before that, it can only be known that the key had yet to be created.
+                ASSERT_TRUE(revision >= oldest ? found.known : found.value == nullptr)
+                    << key << " at " << revision;
                 if (!found.known) {
                     ++forgotten;
                     continue;

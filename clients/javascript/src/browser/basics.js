@@ -16,11 +16,11 @@ export function authorization({token}) {
 /** @param {Settings} settings @returns {Transport} */
 function transport(settings) {
     return {
-        async exchange({url}, {method, target, body, headers, waits, isPoll}, signal, onProgress) {
+        async exchange({url}, {method, target, body, headers, waits, isPoll, isAnonymous}, signal, onProgress) {
             const began = performance.now();
             const response = await fetch(url + target, {
                 method, body: /** @type {BodyInit | undefined} */ (body), signal, cache: 'no-store',
-                redirect: 'error', headers: {...headers, ...authorization(settings)}});
+                redirect: 'error', headers: {...headers, ...(!isAnonymous && authorization(settings))}});
             if (!waits && !isPoll) recordRoundTrip(performance.now() - began);
             const pieces = [], reader = response.body?.getReader();
             while (reader) {

@@ -12,7 +12,9 @@ import {authorization, basics} from './basics.js';
 export {Conflict, GavelError, LockLost, LockTimeout, Unavailable} from '../errors.js';
 
 /** @import {ClientOptions} from '../../index.js' */
-/** @import {Platform, Settings} from '../platform.js' */
+/** @import {Lock} from '../lock.js' */
+/** @import {Members} from '../members.js' */
+/** @import {Enclosing, Platform} from '../platform.js' */
 
 // Hidden pages run timers once a minute.
 const TTL_WITHOUT_WORKER = 180_000;
@@ -57,7 +59,7 @@ function withoutWorker() {
 }
 
 /** @param {ClientOptions} options */
-function settings({endpoints, token, tokenFile, jwtFile, ca, cert, certKey}) {
+function settings({endpoints, token, tokenFile, jwtFile, ca, cert, certKey, discover = true}) {
     if (tokenFile || jwtFile || ca || cert || certKey) {
         throw new TypeError('jwtFile, tokenFile, ca, cert and certKey are not supported in a browser');
     }
@@ -66,19 +68,20 @@ function settings({endpoints, token, tokenFile, jwtFile, ca, cert, certKey}) {
     endpoints ??= hostname ? `${hostname}:${port || {http: 80, https: 443}[scheme]}` : [];
     const parsed = parseEndpoints(endpoints, scheme, Boolean(token));
     if (parsed.some((each) => each.scheme === 'unix')) throw new TypeError('Unix sockets are not supported in a browser');
-    return {endpoints: parsed, token};
+    if (parsed.some((each) => each.zone)) throw new TypeError('IPv6 zones are not supported in a browser');
+    return {endpoints: parsed, token, discovers: discover};
 }
 
-/** @param {Settings} settings @param {string} target @param {() => void} before */
-function postOnUnload(settings, target, before) {
+/** @param {Members} members @param {string} target @param {() => void} before */
+function postOnUnload({settings, directory}, target, before) {
     const leave = () => {
         shown ??= new Promise((resolve) => globalThis.addEventListener('pageshow', resolve, {once: true}))
             .then(() => shown = undefined);
         before();
         // There is no time to find out which member is reachable.
-        for (const {url} of settings.endpoints) {
+        for (const {url} of directory.order) {
             if ('keepalive' in Request.prototype) {
-                fetch(url + target, {method: 'POST', keepalive: true, headers: authorization(settings)})
+                fetch(url + target, {method: 'POST', keepalive: true, headers: {...directory.headers(), ...authorization(settings)}})
                     .catch(() => {});
             } else {
                 navigator.sendBeacon(url + target);
@@ -88,6 +91,24 @@ function postOnUnload(settings, target, before) {
     globalThis.addEventListener?.('pagehide', leave, {once: true});
     return () => globalThis.removeEventListener?.('pagehide', leave);
 }
+
+/** @type {Lock[] | undefined} */
+let enclosingLocks;
+
+/** @type {Enclosing} A browser cannot follow a block beyond its first `await`. */
+const enclosing = {
+    run(locks, block) {
+        const outer = enclosingLocks;
+        enclosingLocks = locks;
+        try {
+            return block();
+        } finally {
+            enclosingLocks = outer;
+        }
+    },
+    getStore: () => enclosingLocks,
+    disable() {},
+};
 
 /** @type {Platform} */
 const platform = {
@@ -101,6 +122,7 @@ const platform = {
         return started ??= startWorker().catch(withoutWorker);
     },
     postOnUnload,
+    enclosing,
 };
 
 export class Gavel extends Client {

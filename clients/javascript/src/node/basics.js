@@ -1,57 +1,101 @@
 // This module provides Node's clocks and connections.
 
-import dns from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
-import {isIP} from 'node:net';
+import net from 'node:net';
 import {uptime} from 'node:os';
 import tls from 'node:tls';
 
-import {Silence, TlsFailure} from '../errors.js';
+import {TlsFailure} from '../errors.js';
 import {MemberResponse, LONGEST_WAIT} from '../members.js';
-import {afterUnref, onAbort} from '../waiting.js';
-import {Credentials} from './credentials.js';
-import {killDescendants} from './descendants.js';
+import {onAbort} from '../waiting.js';
+import {Credentials, remembering} from './credentials.js';
+import {addressesOf, dial} from './dial.js';
+import {kill} from './exiting.js';
+import {Handshakes} from './handshakes.js';
+import {checkRevocation} from './revocation.js';
 
+/** @import {Endpoint} from '../endpoints.js' */
 /** @import {Request} from '../members.js' */
 /** @import {Basics, Settings, Transport} from '../platform.js' */
 
-const CONNECTING = 2000;
+const MOST_IDLE_CONNECTIONS = 64;
+// The clock of the day may move this far from the monotonic one before a suspension is suspected.
+const DRIFT = 5;
+
+const contextOf = remembering(tls.createSecureContext);
+let wallClockAhead = -Infinity, uptimeAhead = 0;
 
 /** @type {Basics} */
-export const basics = {
-    now: () => Number(process.hrtime.bigint()) / 1e6,
-    clock: () => uptime() * 1000,
-    transport,
-    kill() {
-        killDescendants();
-        // process.exit() in a worker would end only the worker.
-        process.kill(process.pid, 'SIGKILL');
-    },
-};
+export const basics = {now, clock, transport, kill};
+
+function now() {
+    return Number(process.hrtime.bigint()) / 1e6;
+}
+
+// Reading the uptime is expensive, and it gains on the monotonic clock only when the clock of the day does.
+function clock() {
+    const monotonic = now(), ahead = Date.now() - monotonic;
+    if (Math.abs(ahead - wallClockAhead) > DRIFT) [wallClockAhead, uptimeAhead] = [ahead, uptime() * 1000 - monotonic];
+    return monotonic + uptimeAhead;
+}
 
 /** @param {Settings} settings @param {(message: string) => void} [warnOnce] @returns {Transport} */
 function transport(settings, warnOnce) {
-    // The idle connections of an agent do not keep Node running.
-    const pool = {keepAlive: true, maxFreeSockets: 8, timeout: LONGEST_WAIT};
-    const lookup = lookupBy(settings);
     const credentials = new Credentials(settings, warnOnce);
-    /** @type {WeakMap<object, string>} Each TLS connection maps to the contents of the files that it was made with. */
-    const filesOf = new WeakMap();
-    const plain = new http.Agent(pool);
-    const secure = Object.assign(new https.Agent(pool), {
+    /** @type {WeakMap<object, {address: string, files?: string}>} `files` are the contents of its TLS files. */
+    const originOf = new WeakMap();
+    /** @type {Map<string, {agent: http.Agent, handshakes?: Handshakes}>} Each endpoint has its own. */
+    const pools = new Map();
+    for (const {scheme, host} of settings.endpoints) {
+        if (scheme !== 'unix' && !net.isIP(host) && !settings.addresses?.has(host)) addressesOf(settings, host).catch(() => {});
+    }
+
+    /** @param {Endpoint} endpoint */
+    function poolOf({url, scheme, zone}) {
+        const known = pools.get(url);
+        if (known) return known;
+        // The idle connections of an agent do not keep Node running.
+        const agent = new (scheme === 'https' ? https : http).Agent({
+            keepAlive: true, maxFreeSockets: MOST_IDLE_CONNECTIONS, timeout: LONGEST_WAIT});
+        const pool = {agent, handshakes: scheme === 'https' ? new Handshakes(agent) : undefined};
+        const createConnection = (/** @type {any} */ options, /** @type {Function} */ done) => {
+            const end = pool.handshakes?.begin();
+            connect(options, scheme === 'https', zone).then((socket) => {
+                if (end) socket.once('secureConnect', () => end(true)).once('close', () => end());
+                done(null, socket);
+            }, (error) => {
+                end?.();
+                done(error);
+            });
+        };
+        if (scheme !== 'unix') Object.assign(agent, {createConnection});
+        pools.set(url, pool);
+        return pool;
+    }
+
+    /**
+     * @param {net.TcpNetConnectOpts & {host: string, whileWanted: AbortSignal}} options @param {boolean} isSecure
+     * @param {string} [zone]
+     */
+    async function connect(options, isSecure, zone = '') {
         // The files are read for each connection, so they can be rotated while a lock is held.
-        createConnection(/** @type {object} */ options) {
-            const files = credentials.tls(), socket = tls.connect({...options, ...files});
-            filesOf.set(socket, JSON.stringify(files));
-            return socket;
-        },
-    });
+        const files = isSecure ? credentials.tls() : undefined, secureContext = files && contextOf(files);
+        const {socket, address} = await dial(settings, {...options, host: options.host + zone}, options.whileWanted);
+        const checkServerIdentity = (/** @type {string} */ host, /** @type {any} */ peer) =>
+            tls.checkServerIdentity(host, peer) ?? checkRevocation(peer, files?.revoked ?? []);
+        const connection = secureContext ? tls.connect({...options, socket, secureContext, checkServerIdentity}) : socket;
+        originOf.set(connection, {address, files: JSON.stringify(files)});
+        return connection;
+    }
+
+    /** @param {http.Agent} [agent] */
+    function closeIdle(agent) {
+        for (const socket of Object.values(agent?.freeSockets ?? {}).flat()) socket?.destroy();
+    }
 
     function close() {
-        for (const agent of [plain, secure]) {
-            for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
-        }
+        pools.forEach(({agent}) => closeIdle(agent));
     }
 
     /** @param {Request} request */
@@ -63,17 +107,27 @@ function transport(settings, warnOnce) {
     }
 
     return {
-        async exchange({scheme, host, port}, request, signal, onProgress) {
-            signal.throwIfAborted();
-            const token = credentials.token();
-            const outgoing = (scheme === 'https' ? https : http).request({
-                ...(scheme === 'unix' ? {socketPath: host} : {host, port, lookup}),
-                agent: scheme === 'https' ? secure : plain, method: request.method, path: request.target,
-                headers: {...request.headers, ...(token && {Authorization: `Bearer ${token}`})}});
-            outgoing.on('socket', (socket) => request.credentials = {token, files: filesOf.get(socket)});
-            return complete(outgoing, request.body, signal, onProgress);
+        exchange(endpoint, request, signal, onProgress) {
+            const {scheme, host, port} = endpoint, {agent, handshakes} = poolOf(endpoint);
+            const send = async () => {
+                signal.throwIfAborted();
+                const token = request.isAnonymous ? undefined : credentials.token();
+                const outgoing = (scheme === 'https' ? https : http).request({
+                    ...(scheme === 'unix' ? {socketPath: host} : {host, port, whileWanted: signal}),
+                    agent, method: request.method, path: request.target,
+                    headers: {...request.headers, ...(token && {Authorization: `Bearer ${token}`})}});
+                outgoing.on('socket', (socket) => {
+                    const {address, files} = originOf.get(socket) ?? {};
+                    request.address = address;
+                    request.credentials = {token, files};
+                    if (request.isBackground) socket.unref();
+                });
+                return complete(outgoing, request.body, signal, onProgress);
+            };
+            return handshakes ? handshakes.admit(send, signal, onProgress) : send();
         },
         close,
+        leave: ({url}) => closeIdle(pools.get(url)?.agent),
         renew: settings.tokenFile || settings.ca || settings.cert ? renew : undefined,
         jwt: settings.jwtFile ? () => credentials.jwt() : undefined,
         checkToken: () => credentials.checkToken(),
@@ -92,11 +146,6 @@ function complete(request, body, signal, onProgress) {
             request.destroy();
         };
         request.on('error', fail).on('close', onAbort(signal, () => fail(signal.reason)));
-        request.on('socket', (socket) => {
-            if (!socket.connecting) return;
-            const timer = afterUnref(CONNECTING, () => socket.connecting && fail(new Silence('connection timed out')));
-            request.on('close', () => clearTimeout(timer));
-        });
         request.on('response', (response) => {
             /** @type {Buffer[]} */
             const pieces = [];
@@ -117,29 +166,4 @@ function complete(request, body, signal, onProgress) {
 function classify(error, socket) {
     const isTls = socket instanceof tls.TLSSocket && (socket.authorizationError || /^(ERR_SSL_|EPROTO)/.test(error.code ?? ''));
     return isTls ? new TlsFailure(error, !socket.authorized) : error;
-}
-
-/**
- * A DNS lookup queues behind the program's own work in Node's thread pool, which may outlast a lock. The last result is
- * therefore used while the next lookup runs. The keeper gets the results with the settings.
- * @param {Settings} settings @returns {import('node:net').LookupFunction}
- */
-function lookupBy(settings) {
-    const known = settings.addresses ??= new Map();
-    for (const {scheme, host} of settings.endpoints) {
-        if (scheme === 'unix' || isIP(host) || known.has(host)) continue;
-        dns.lookup(host, {all: true}, (error, all) => error || known.set(host, all));
-    }
-    return (host, options, done) => {
-        const answer = (/** @type {dns.LookupAddress[]} */ all) =>
-            options.all ? done(null, all) : done(null, all[0].address, all[0].family);
-        const last = known.get(host);
-        if (last) process.nextTick(answer, last);
-        dns.lookup(host, {...options, all: true}, (error, all) => {
-            if (!error) known.set(host, all);
-            if (last) return;
-            if (error) done(error, []);
-            else answer(all);
-        });
-    };
 }

@@ -1,8 +1,11 @@
 // A CacheFile stores the contents of a cache. The libraries of all languages use the same format.
+// It replaces only an empty file, or a cache of the same prefix.
 
 import {randomUUID} from 'node:crypto';
-import {open, readFile, rename, rm} from 'node:fs/promises';
+import {open, readFile, readlink, realpath, rename, rm, stat} from 'node:fs/promises';
+import {dirname, resolve} from 'node:path';
 
+import {GavelError} from '../errors.js';
 import {entryOf} from '../values.js';
 import {afterUnref} from '../waiting.js';
 
@@ -11,6 +14,8 @@ import {afterUnref} from '../waiting.js';
 
 const FORMAT = 1;
 const SAVE_INTERVAL = 1000;
+// Every library begins the file like this, so a corrupt one can still be recognised.
+const HEAD = /^\{\s*"format":\s*\d+,\s*"prefix":\s*("(?:[^"\\]|\\.)*"),\s*"revision":/;
 
 export class CacheFile {
     #path;
@@ -35,11 +40,11 @@ export class CacheFile {
     }
 
     async load() {
+        const text = await this.#readOwn();
         try {
-            // The decoder drops a byte-order mark.
-            return parse(JSON.parse(new TextDecoder().decode(await readFile(this.#path))), this.#prefix);
+            return text === undefined ? undefined : parse(JSON.parse(text), this.#prefix);
         } catch (error) {
-            if (Object(error).code !== 'ENOENT') this.#warn(`ignoring the cache file ${this.#path}: ${Object(error).message}`);
+            this.#warn(`ignoring the cache file ${this.#path}: ${Object(error).message}`);
             return undefined;
         }
     }
@@ -64,22 +69,55 @@ export class CacheFile {
         this.#timer ??= afterUnref(SAVE_INTERVAL, () => this.save(contents));
     }
 
+    // Resolves to undefined if the file is missing, and rejects if it must not be replaced.
+    async #readOwn() {
+        try {
+            // The decoder drops a byte-order mark.
+            const text = (await stat(this.#path)).isFile() && new TextDecoder().decode(await readFile(this.#path));
+            if (text !== false && isOwn(text, this.#prefix)) return text;
+        } catch (error) {
+            if (Object(error).code === 'ENOENT') return undefined;
+            throw new GavelError('bad-file', `${this.#path} cannot be read: ${Object(error).message}`);
+        }
+        throw new GavelError('bad-file',
+            `${this.#path} is not a cache file of the prefix "${this.#prefix}": choose another path, or remove it`);
+    }
+
     /** @param {Snapshot} snapshot */
     async #write(snapshot) {
-        const temporary = `${this.#path}.${randomUUID()}.tmp`;
+        let temporary;
         try {
+            await this.#readOwn();
+            const target = await followLinks(this.#path);
+            temporary = `${target}.${randomUUID()}.tmp`;
             const entries = Array.from(snapshot, ({key, value, contentType, revision, version}) =>
                 ({key, value: Buffer.from(value).toString('base64'), content_type: contentType, revision, version}));
             const text = JSON.stringify({format: FORMAT, prefix: this.#prefix, revision: snapshot.revision, entries});
             const file = await open(temporary, 'wx', 0o600);
             await file.writeFile(`${text}\n`).then(() => file.sync()).finally(() => file.close());
-            await rename(temporary, this.#path);
+            await rename(temporary, target);
             this.#isFailing = false;
         } catch (error) {
-            await rm(temporary, {force: true}).catch(() => {});
+            if (temporary) await rm(temporary, {force: true}).catch(() => {});
             if (!this.#isFailing) this.#warn(`cannot write the cache file ${this.#path}: ${Object(error).message}`);
             this.#isFailing = true;
         }
+    }
+}
+
+/** Unlike realpath(), this also follows a link whose target is missing. @param {string} path @returns {Promise<string>} */
+async function followLinks(path) {
+    const target = await readlink(path).catch(() => '');
+    return target ? followLinks(resolve(await realpath(dirname(path)), target)) : path;
+}
+
+/** @param {string} text @param {string} prefix */
+function isOwn(text, prefix) {
+    const head = HEAD.exec(text);
+    try {
+        return head ? JSON.parse(head[1]) === prefix : !text.trim() || Boolean(parse(JSON.parse(text), prefix));
+    } catch {
+        return false;
     }
 }
 

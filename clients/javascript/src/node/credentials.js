@@ -3,10 +3,11 @@
 
 import {X509Certificate, createPrivateKey} from 'node:crypto';
 import {existsSync, readFileSync, statSync} from 'node:fs';
+import {isDeepStrictEqual} from 'node:util';
 
 import {isToken} from '../endpoints.js';
 import {GavelError} from '../errors.js';
-import {authoritiesIn, chainIn, hasRevocationList, keyIn, textOf} from './pem.js';
+import {authoritiesIn, chainIn, keyIn, textOf} from './pem.js';
 
 /** @import {LastGood, Settings} from '../platform.js' */
 
@@ -16,6 +17,25 @@ const LONGEST_JWT = 16 << 10;
 const NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET';
 const JWT_AS_TOKEN = 'contains a JWT, not an access token; use jwtFile or GAVEL_JWT_FILE';
 const EMPTY_AND_DENIED = 'is empty, and the cluster denies the request without an access token';
+
+// The files are read for each connection, but parsed only when they have changed.
+const lastChain = remembering(chainIn), lastKey = remembering(keyIn), lastAuthorities = remembering(authoritiesIn);
+const isPair = remembering((/** @type {string} */ cert, /** @type {string} */ key) =>
+    new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)));
+
+/**
+ * Returns a function that repeats its last result for equal arguments.
+ * @template {unknown[]} Arguments @template Result
+ * @param {(...given: Arguments) => Result} compute @returns {(...given: Arguments) => Result}
+ */
+export function remembering(compute) {
+    /** @type {{given: Arguments, result: Result} | undefined} */
+    let last;
+    return (...given) => {
+        if (!last || !isDeepStrictEqual(given, last.given)) last = {given, result: compute(...given)};
+        return last.result;
+    };
+}
 
 export class Credentials {
     #settings;
@@ -53,24 +73,11 @@ export class Credentials {
         throw new GavelError('bad-file', `${tokenFile} ${token ? cause : EMPTY_AND_DENIED}`);
     }
 
-    // Returns options for tls.connect().
+    // Returns options for tls.createSecureContext(), and the revoked certificates.
     tls() {
         const {ca, cert, certKey} = this.#settings;
-        return {...(ca && {ca: this.#latest('ca', () => this.#readAuthorities(ca)), allowPartialTrustChain: true}),
+        return {...(ca && {...this.#latest('trust', () => read(ca, lastAuthorities)), allowPartialTrustChain: true}),
                 ...(cert && this.#latest('pair', () => readPair(cert, certKey)))};
-    }
-
-    /**
-     * The option `crl` of Node is unsuitable: it rejects every certificate if a list is overdue, or if a CA has none.
-     * @param {string} path
-     */
-    #readAuthorities(path) {
-        return read(path, (bytes) => {
-            if (hasRevocationList(bytes)) {
-                this.#warnOnce?.(`${path} contains a revocation list, which this library ignores: it accepts revoked certificates`);
-            }
-            return authoritiesIn(bytes);
-        });
     }
 
     /**
@@ -92,12 +99,12 @@ export class Credentials {
  * @param {string} certFile @param {string} [keyFile]
  */
 function readPair(certFile, keyFile) {
-    const cert = read(certFile, chainIn), beside = certFile.replace(/(\.[^./\\]*)?$/, '.key');
+    const cert = read(certFile, lastChain), beside = certFile.replace(/(\.[^./\\]*)?$/, '.key');
     const errors = [];
     for (const file of keyFile ? [keyFile] : existsSync(beside) ? [beside, certFile] : [certFile]) {
         try {
-            const key = read(file, keyIn);
-            if (new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) return {cert, key};
+            const key = read(file, lastKey);
+            if (isPair(cert, key)) return {cert, key};
             errors.push(new GavelError('bad-file', `${certFile} does not begin with the certificate that matches the key in ${file}`));
         } catch (error) {
             errors.push(error);
@@ -125,7 +132,7 @@ function jwtIn(bytes) {
     return jwt;
 }
 
-/** @param {string} path @param {(bytes: Buffer) => string} parse */
+/** @template T @param {string} path @param {(bytes: Buffer) => T} parse */
 function read(path, parse, mayBeEmpty = false) {
     try {
         const bytes = readFileSync(path);

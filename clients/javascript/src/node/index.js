@@ -1,5 +1,6 @@
 // This is the entry point for Node.
 
+import {AsyncLocalStorage} from 'node:async_hooks';
 import {randomBytes} from 'node:crypto';
 import {closeSync, existsSync, openSync, readSync} from 'node:fs';
 import {hostname} from 'node:os';
@@ -7,11 +8,12 @@ import {resolve as absolute} from 'node:path';
 import {Worker, isMainThread} from 'node:worker_threads';
 
 import {Client} from '../client.js';
-import {parseEndpoints} from '../endpoints.js';
+import {parseEndpoints, parseFingerprint} from '../endpoints.js';
 import {KeeperChannel} from '../channel.js';
 import {basics} from './basics.js';
 import {CacheFile} from './cache_file.js';
-import {killDescendants} from './descendants.js';
+import {recordDescendants, trackChildren} from './descendants.js';
+import {exit} from './exiting.js';
 
 export {Conflict, GavelError, LockLost, LockTimeout, Unavailable} from '../errors.js';
 
@@ -60,8 +62,12 @@ function startWorker() {
 }
 
 /** @param {ClientOptions} options @param {NodeJS.ProcessEnv} variables */
-function settings({endpoints, token, tokenFile, jwtFile, ca, cert, certKey}, variables) {
-    const environment = (/** @type {string} */ name) => variables[name] || undefined;
+function settings({endpoints, token, tokenFile, jwtFile, ca, cert, certKey, discover, clusterFingerprint}, variables) {
+    // An empty variable is usually a mistake in a template, and must not select another cluster or identity.
+    const environment = (/** @type {string} */ name) => {
+        if (/^[\s,]*$/.test(variables[name] ?? 'unset')) throw new TypeError(`${name} is set but empty: give it a value, or unset it`);
+        return variables[name];
+    };
     if (jwtFile && (token || tokenFile)) throw new TypeError(`${token ? 'token' : 'tokenFile'} and jwtFile cannot be used together`);
     if (!token && !tokenFile && !jwtFile) {
         [tokenFile, jwtFile] = [environment('GAVEL_TOKEN_FILE'), environment('GAVEL_JWT_FILE')];
@@ -78,14 +84,18 @@ function settings({endpoints, token, tokenFile, jwtFile, ca, cert, certKey}, var
     }
     endpoints ??= environment('GAVEL_ENDPOINTS')
         ?? (!hasTls && existsSync(OWN_SOCKET) ? `unix:${OWN_SOCKET}` : '127.0.0.1');
+    const fingerprint = clusterFingerprint === undefined ? environment('GAVEL_CLUSTER_FINGERPRINT') : undefined;
     return {endpoints: parseEndpoints(endpoints, hasTls ? 'https' : 'http', Boolean(token || tokenFile || jwtFile)),
-            token, tokenFile, jwtFile, ca, cert, certKey, signInId: jwtFile && randomId()};
+            token, tokenFile, jwtFile, ca, cert, certKey,
+            fingerprint: fingerprint && parseFingerprint(fingerprint, 'GAVEL_CLUSTER_FINGERPRINT'),
+            discovers: discover ?? parseDiscover(environment('GAVEL_DISCOVER') ?? 'true'),
+            enclosingSessions: environment('GAVEL_ENCLOSING_SESSIONS')?.split(',')};
 }
 
-/** @param {number} code */
-function exit(code) {
-    killDescendants();
-    process.exit(code);
+/** @param {string} text */
+function parseDiscover(text) {
+    if (!/^(true|false|1|0)$/i.test(text)) throw new TypeError('GAVEL_DISCOVER must be true or false');
+    return /^(true|1)$/i.test(text);
 }
 
 /** @type {Omit<Platform, 'settings'>} */
@@ -95,8 +105,11 @@ const platform = {
     randomId,
     channel: () => started ??= startWorker(),
     exit: isMainThread ? exit : undefined,
+    enclosing: new AsyncLocalStorage(),
+    recordDescendants,
     cacheFile: (path, prefix, warn, closed) => new CacheFile(absolute(path), prefix, warn, closed),
 };
+trackChildren(platform.enclosing);
 
 export class Gavel extends Client {
     /** @param {ClientOptions} options @param {NodeJS.ProcessEnv} variables Only the test fixture passes these. */

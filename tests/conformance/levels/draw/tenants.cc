@@ -1,5 +1,5 @@
-// These are the hand-written scripts for the limits of identities and the sign-in of level 8. Sizes
-// are literals because they belong to the level.
+// These are the hand-written scripts for the limits of identities and the sign-in of level 8, and
+// for level 9. Sizes are literals because they belong to the level.
 #include <string>
 #include <utility>
 #include <vector>
@@ -163,6 +163,49 @@ void print_rotations(FormatLevel level) {
     script.run_without_caller(NoteTokenUses{});
 }
 
+void print_interventions(FormatLevel level) {
+    constexpr TokenId team = TenantScript::team, socket = TenantScript::socket;
+    TenantScript script("interventions", {}, level);
+    const auto hold = [&](const char* lock) {
+        const SessionId session = script.run(team, OpenSession{.ttl = 1'000, .lock_delay = 900});
+        script.run(team, AcquireLock{lock, session});
+        return session;
+    };
+    const SessionId asked = hold("a");
+    script.run(socket, EndSession{asked, Intervention{"ann", "hung"}});
+    Script::restart();
+    script.run(team, EndSession{asked});
+    script.run(socket, EndSession{hold("b"), Intervention{"ann", "hung", true}});
+    const SessionId foreign = hold("c");
+    script.run(socket, EndSession{foreign});
+    script.run_without_caller(ExpireSession{foreign, 0});
+    script.run(socket, ReleaseLock{.name = "c", .token = foreign + 1, .force = true});
+    script.run(team, PutKey{.key = "team/a"});
+    script.run(team, PutKey{.key = "team/a", .session = hold("d")});
+    script.wait(DurationMs{31} * 24 * 3'600'000);
+    hold("e");
+    script.run(socket, ChangeAccess{.change = SetIdentity{{"team"}}, .intervention = {"ann"}});
+    script.run(socket, ChangeAccess{RemoveIdentity{"team"}, {}, true, {"ann", "left", true}});
+    script.run(socket, ResumeLocks{});
+}
+
+void print_renewals(FormatLevel level) {
+    TenantScript script("renewals", {}, level);
+    script.set_default_limits({.tokens = 2});
+    const Revision issuer = script.change(
+        SetIssuer{{"ci", "https://ci", "gavel", "{}", {{{{"sub", "*"}}, "team"}}, 60'000}});
+    TokenId id = 10;
+    const auto sign_in = [&](char jwt, bool is_renewal) {
+        const SignInOrigin origin{"ci", "job", TenantScript::digest(jwt)};
+        script.run_without_caller(ChangeAccess{
+            SignIn{++id, TenantScript::digest('d'), "team", origin, issuer, false, is_renewal}});
+    };
+    for (const char jwt : {'a', 'b'}) sign_in(jwt, false);
+    script.wait(40'000);
+    sign_in('a', false);
+    for (char jwt = 'c'; jwt < 'j'; ++jwt) sign_in(jwt, true);
+}
+
 }  // namespace
 
 void print_tenant_scripts(FormatLevel level) {
@@ -172,6 +215,9 @@ void print_tenant_scripts(FormatLevel level) {
     print_the_reserve_of_operators(level);
     print_sign_ins(level);
     print_rotations(level);
+    if (level < one_holder_level) return;
+    print_interventions(level);
+    print_renewals(level);
 }
 
 }  // namespace gavel::levels

@@ -162,6 +162,13 @@ void print_json_compared(FormatLevel level) {
             script.run(Transact{.compares = {{Compare::Kind::json, "k", 0, other}}});
         }
     }
+    if (level < one_holder_level) return;
+    for (const char* stored : {"a", R"("a")", R"( "\u0061" )", R"("a"x)", R"(["a"])"}) {
+        for (const char* type : {"text/plain", "application/json"}) {
+            script.run(PutKey{.key = "k", .value = stored, .content_type = type});
+            script.run(Transact{.compares = {{Compare::Kind::string, "k", 0, "a"}}});
+        }
+    }
 }
 
 // Prints the shortest sequences that show what level 2 corrected.

@@ -9,8 +9,8 @@ import time
 from typing import Any
 
 from gavel import AsyncGavel, AsyncLock, GavelError
-from in_python import (BLOCK_ORDERS, Order, call_of, client_options, described, given, lock_options, opened,
-                       send, send_step, shown_changes, with_entry)
+from in_python import (BLOCK_ORDERS, Order, call_of, client_options, described, given, lock_options, many,
+                       opened, send, send_step, shown_changes, with_entry)
 
 inboxes: dict[str, asyncio.Queue[str]] = {}
 
@@ -19,13 +19,13 @@ async def within_block(client: AsyncGavel, order: Order, lock: AsyncLock) -> Non
     opened[order['id']] = lock
     inbox = inboxes[order['id']] = asyncio.Queue()
     send(order, 'held', token=lock.token, session=lock.session.id)
+    lock.held.when_lost(lambda error: send(order, 'lost', message=str(error)))
     while True:
         try:
             do = await inbox.get()
         except asyncio.CancelledError:
-            if not lock.held.lost.is_set():
+            if order.get('heeds') or not lock.held.lost.is_set():
                 raise
-            send(order, 'lost')
             continue
         if do == 'leave':
             return
@@ -52,7 +52,7 @@ async def hold(client: AsyncGavel, order: Order) -> None:
 async def churn(client: AsyncGavel, order: Order) -> None:
     while True:
         with contextlib.suppress(GavelError):
-            async with client.lock(order['name'], ttl=order['ttl']) as lock:
+            async with client.lock(order['name'], ttl=order['ttl'], on_lost='continue') as lock:
                 for _ in range(3):
                     at = time.time()
                     lock.check()
@@ -118,6 +118,13 @@ async def run_order(client: AsyncGavel | Exception, order: Order) -> None:
             raise client
         if order['do'] in LASTING:
             await LASTING[order['do']](client, order)
+        elif order['do'] == 'nest':
+            async with client.lock(order['name']), client.lock(order['name']):
+                pass
+        elif order['do'] == 'many':
+            locks = await asyncio.gather(*(client.acquire(f'{order["prefix"]}{number}', **given(order, 'ttl'))
+                                           for number in range(order['count'])))
+            many.extend(each.held for each in locks)
         else:
             done, describe = call_of(client, order)
             result = describe(await done if inspect.isawaitable(done) else done)

@@ -43,6 +43,8 @@ const sessions = new Map();
 const blocks = new Map();
 /** @type {Map<string, AbortController>} */
 const cancels = new Map();
+/** @type {Lock[]} */
+const manyLocks = [];
 
 /** @param {Order} order @param {string} event */
 function tell(order, event, more = {}) {
@@ -89,7 +91,10 @@ async function cancellation(signal) {
 
 /** @param {Order} order @param {Lock} lock @returns {Promise<void>} */
 function withinBlock(order, lock) {
-    lock.signal.addEventListener('abort', () => tell(order, 'lost'));
+    lock.signal.addEventListener('abort', () => {
+        tell(order, 'lost', {message: lock.signal.reason.message});
+        if (order.heeds) blocks.get(order.id)?.('leave');
+    });
     tell(order, 'held', {token: lock.token, session: lock.session.id});
     return new Promise((leave, fail) => blocks.set(order.id, async (what) => {
         if (what === 'leave') return leave();
@@ -107,7 +112,8 @@ function withinBlock(order, lock) {
 /** @type {Record<string, (order: Order, signal: AbortSignal) => Promise<void>>} */
 const lasting = {
     hold(order, signal) {
-        const options = {signal, ttl: ms(order.ttl), timeout: ms(order.timeout), onLost: order.on_lost,
+        const onLost = order.on_lost === 'default' ? undefined : order.on_lost ?? (() => {});
+        const options = {signal, ttl: ms(order.ttl), timeout: ms(order.timeout), onLost,
                          holdAtMost: ms(order.hold_at_most), lockDelay: ms(order.lock_delay)};
         const block = (/** @type {Lock} */ lock) => withinBlock(order, lock);
         if ('lead' in order) {
@@ -121,7 +127,7 @@ const lasting = {
     },
     async churn(order) {
         for (;;) {
-            await client.lock(order.name, {ttl: ms(order.ttl)}, async (lock) => {
+            await client.lock(order.name, {ttl: ms(order.ttl), onLost() {}}, async (lock) => {
                 for (let round = 0; round < 3; round++) {
                     const at = Date.now() / 1000;
                     lock.check();
@@ -168,10 +174,20 @@ const lasting = {
 /** @type {Record<string, (order: Order) => Promise<object | void>>} */
 const brief = {
     async session(order) {
-        const session = await client.session({ttl: ms(order.ttl), name: order.name, onLost: () => tell(order, 'lost')});
+        const session = await client.session({ttl: ms(order.ttl), name: order.name,
+                                              onLost: ({message}) => tell(order, 'lost', {message})});
         sessions.set(order.id, session);
         return {session: session.id};
     },
+    nest: async ({name}) => client.lock(name, () => client.lock(name, () => {})),
+    async many({prefix, count, ttl}) {
+        let taken = 0;
+        await Promise.all(Array.from({length: 16}, async () => {
+            while (taken < count) manyLocks.push(await client.acquire(`${prefix}${taken++}`, {ttl: ms(ttl)}));
+        }));
+    },
+    count_held: async () => ({count: manyLocks.filter((lock) => !lock.lost).length}),
+    registered: async (order) => ({registered: named(registrations, order.registration).registered}),
     async sleep({seconds}) {
         slept += seconds * 1000;
     },
@@ -180,8 +196,8 @@ const brief = {
     },
     get: async ({key}) => ({entry: shown(await client.get(key))}),
     put: async (order) => ({revision: await client.put(order.key, bytes(order.value), {
-        ...ofWrite(order), contentType: order.content_type, session: sessions.get(order.session)})}),
-    delete: async (order) => ({existed: await client.delete(order.key, ofWrite(order))}),
+        ...ofWrite(order), contentType: order.content_type, ...(order.session && {session: sessions.get(order.session)})})}),
+    delete: async (order) => ({existed: await client.delete(order.key, {...ofWrite(order), recursive: order.recursive})}),
     async entries({prefix}) {
         const entries = [];
         for await (const entry of client.entries(prefix)) entries.push(shown(entry));

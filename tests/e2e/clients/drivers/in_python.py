@@ -10,9 +10,10 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import Future
 from typing import Any
 
-from gavel import Conflict, Entry, Gavel, GavelError, LockLost, Reset, Unavailable
+from gavel import Conflict, Entry, Gavel, GavelError, Lock, LockLost, Reset, Unavailable
 
 Order = dict[str, Any]
 ERRORS = {LockLost: 'lost', TimeoutError: 'timeout', Conflict: 'conflict', Unavailable: 'unavailable',
@@ -22,7 +23,8 @@ slept = 0.0
 printing = threading.Lock()
 # This maps the id of an order to the session, lock, cache or registration that it opened.
 opened: dict[str, Any] = {}
-inboxes: dict[str, queue.Queue[str]] = {}
+inboxes: dict[str, queue.SimpleQueue[str]] = {}
+many: list[Lock] = []
 
 
 def client_options() -> dict[str, Any]:
@@ -65,8 +67,17 @@ def given(order: Order, *names: str) -> Order:
 
 
 def lock_options(order: Order) -> Order:
-    options = {name: order[name] for name in order.keys() - {'do', 'id', 'names', 'lead', 'session'}}
+    options = {name: order[name] for name in order.keys() - {'do', 'id', 'names', 'lead', 'session', 'heeds'}}
+    if options.setdefault('on_lost', lambda _: None) == 'default':
+        del options['on_lost']
     return {**options, 'session': opened.get(order.get('session', ''))}
+
+
+def is_held(lock: Any) -> bool:
+    with contextlib.suppress(LockLost):
+        lock.check()
+        return True
+    return False
 
 
 def send_step(order: Order, step: Any) -> None:
@@ -111,11 +122,13 @@ def call_of(client: Any, order: Order) -> tuple[Any, Callable[[Any], Order]]:
         case 'get':
             return client.get(key), with_entry
         case 'put':
+            owner = {'session': opened[order['session']]} if order.get('session') else {}
             return client.put(key, base64.b64decode(order['value']), **notes,
                               **given(order, 'if_revision', 'content_type'),
-                              session=opened.get(order.get('session', ''))), lambda done: {'revision': done}
+                              **owner), lambda done: {'revision': done}
         case 'delete':
-            return client.delete(key, **notes, **given(order, 'if_revision')), lambda done: {'existed': done}
+            options = given(order, 'if_revision', 'recursive')
+            return client.delete(key, **notes, **options), lambda done: {'existed': done}
         case 'entries':
             return client.entries(order['prefix']), lambda done: {'entries': [shown(each) for each in done]}
         case 'swap':
@@ -143,7 +156,7 @@ def execute_locally(client: Gavel, order: Order) -> Order:
     match order['do']:
         case 'session':
             session = client.session(order['ttl'], name=order.get('name'),
-                                     on_lost=lambda _: send(order, 'lost'))
+                                     on_lost=lambda error: send(order, 'lost', message=str(error)))
             opened[order['id']] = session
             return {'session': session.id}
         case 'sleep':
@@ -152,6 +165,16 @@ def execute_locally(client: Gavel, order: Order) -> Order:
             time.sleep(order['seconds'])
         case 'read':
             return read(order)
+        case 'many':
+            many.extend(client.acquire(f'{order["prefix"]}{number}', **given(order, 'ttl'))
+                        for number in range(order['count']))
+        case 'count_held':
+            return {'count': sum(map(is_held, many))}
+        case 'registered':
+            return {'registered': opened[order['registration']].registered}
+        case 'nest':
+            with client.lock(order['name']), client.lock(order['name']):
+                pass
         case 'spawn':
             child = subprocess.Popen(order['argv'], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
             return {'pid': child.pid}
@@ -160,30 +183,58 @@ def execute_locally(client: Gavel, order: Order) -> Order:
     return {}
 
 
+def within_block(client: Gavel, order: Order, lock: Lock) -> None:
+    has_callback = order.get('on_lost') not in ('default', 'exit')
+    while not (order.get('heeds') and has_callback and lock.lost.is_set()):
+        try:
+            # No exception can interrupt a blocking call outside the main thread.
+            do = inboxes[order['id']].get(timeout=0.02 if order.get('heeds') else None)
+        except queue.Empty:
+            continue
+        if do == 'leave':
+            return
+        if do == 'fail':
+            raise ZeroDivisionError
+        if do == 'cancel':
+            raise GavelError('cancelled', 'the hold was cancelled')
+        try:
+            {'check': lock.check, 'confirm': lock.confirm,
+             'guarded': lambda: client.put('guarded', b'', guard=lock)}[do]()
+            send(order, 'done')
+        except GavelError as error:
+            send(order, 'done', **described(error))
+
+
+def serve(done: Future[None], client: Gavel, order: Order, lock: Lock) -> None:
+    try:
+        within_block(client, order, lock)
+        done.set_result(None)
+    except Exception as error:
+        done.set_exception(error)
+
+
 def hold(client: Gavel, order: Order, stop: threading.Event) -> None:
     options = {**lock_options(order), 'stop': stop}
     with (client.lead(order['names'][0], order['lead'], **options) if 'lead' in order
           else client.lock(order['names'], **options)) as lock:
-        opened[order['id']] = lock
-        inbox = inboxes[order['id']] = queue.Queue()
+        opened[order['id']], inboxes[order['id']] = lock, queue.SimpleQueue()
         send(order, 'held', token=lock.token, session=lock.session.id)
-        lock.when_lost(lambda _: send(order, 'lost'))
-        while (do := inbox.get()) != 'leave':
-            if do == 'fail':
-                raise ZeroDivisionError
-            if do == 'cancel':
-                raise GavelError('cancelled', 'the hold was cancelled')
-            try:
-                {'check': lock.check, 'confirm': lock.confirm,
-                 'guarded': lambda: client.put('guarded', b'', guard=lock)}[do]()
-                send(order, 'done')
-            except GavelError as error:
-                send(order, 'done', **described(error))
+        lock.when_lost(lambda error: send(order, 'lost', message=str(error)))
+        if order.get('heeds'):
+            return within_block(client, order, lock)
+        # The orders run on another thread, so that the exception of the loss cannot swallow one.
+        done: Future[None] = Future()
+        threading.Thread(target=serve, args=(done, client, order, lock), daemon=True).start()
+        while not done.done():
+            with contextlib.suppress(LockLost):
+                done.exception()
+        done.result()
 
 
 def churn(client: Gavel, order: Order, stop: threading.Event) -> None:
     while not stop.is_set():
-        with contextlib.suppress(GavelError), client.lock(order['name'], ttl=order['ttl'], stop=stop) as lock:
+        with contextlib.suppress(GavelError), \
+                client.lock(order['name'], ttl=order['ttl'], stop=stop, on_lost='continue') as lock:
             for _ in range(3):
                 at = time.time()
                 lock.check()
@@ -263,7 +314,7 @@ def main() -> None:
     for order in map(json.loads, sys.stdin):
         if order['do'] == 'cancel':
             stops[order['id']].set()
-            inboxes.get(order['id'], queue.Queue()).put('cancel')
+            inboxes.get(order['id'], queue.SimpleQueue()).put('cancel')
         elif order['do'] in BLOCK_ORDERS:
             inboxes[order['id']].put(order['do'])
         elif order['do'] == 'block':

@@ -50,6 +50,9 @@ func (o order) writeOptions() []gavel.WriteOption {
 	if o.IfRevision != nil {
 		options = append(options, gavel.IfRevision(*o.IfRevision))
 	}
+	if o.Recursive {
+		options = append(options, gavel.Recursive())
+	}
 	if o.Session != "" {
 		options = append(options, gavel.Ephemeral(find[gavel.Session](o.Session)))
 	}
@@ -69,6 +72,14 @@ func (o order) obey(ctx context.Context) (fields, error) {
 			return nil, err
 		}
 		return fields{"pid": child.Process.Pid}, nil
+	case "nest":
+		return nil, o.nest(ctx)
+	case "many":
+		return o.acquireMany(ctx)
+	case "count_held":
+		return countHeld(), nil
+	case "registered":
+		return fields{"registered": find[gavel.Registration](o.Registration).Registered()}, nil
 	case "inspect":
 		return o.inspect(ctx)
 	case "history":

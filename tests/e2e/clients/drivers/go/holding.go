@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"sync"
 	"time"
 
 	gavel "gavel.invalid/gavel.git/clients/go"
@@ -26,8 +28,11 @@ func (o order) lockOptions() (options []gavel.LockOption) {
 	if o.Limit != nil {
 		options = append(options, gavel.Limit(*o.Limit))
 	}
-	if o.OnLost == "exit" {
+	switch o.OnLost {
+	case "exit":
 		options = append(options, gavel.ExitOnLoss())
+	case "", "continue":
+		options = append(options, gavel.ContinueOnLoss())
 	}
 	if o.Session != "" {
 		options = append(options, gavel.InSession(find[gavel.Session](o.Session)))
@@ -52,7 +57,10 @@ func (o order) withinBlock(ctx context.Context, lock *gavel.Lock) error {
 				return ctx.Err()
 			}
 			ended = nil
-			o.tell("lost", nil)
+			o.tell("lost", fields{"message": lock.Err().Error()})
+			if o.Heeds {
+				return ctx.Err()
+			}
 		case do := <-o.inbox:
 			var err error
 			switch do {
@@ -70,6 +78,50 @@ func (o order) withinBlock(ctx context.Context, lock *gavel.Lock) error {
 			o.finish("done", nil, err)
 		}
 	}
+}
+
+func (o order) nest(ctx context.Context) error {
+	return client.WithLock(ctx, o.Name, func(ctx context.Context, _ *gavel.Lock) error {
+		return client.WithLock(ctx, o.Name, func(context.Context, *gavel.Lock) error { return nil }, o.lockOptions()...)
+	}, o.lockOptions()...)
+}
+
+// many has the locks of all orders of that name.
+var many sync.Map
+
+func (o order) acquireMany(ctx context.Context) (fields, error) {
+	const workers = 16
+	results := make(chan error, workers)
+	for first := 0; first < workers; first++ {
+		go func(first int) {
+			for i := first; i < o.Count; i += workers {
+				lock, err := client.Acquire(ctx, fmt.Sprint(o.Prefix, i), o.lockOptions()...)
+				if err != nil {
+					results <- err
+					return
+				}
+				many.Store(lock, nil)
+			}
+			results <- nil
+		}(first)
+	}
+	for i := 0; i < workers; i++ {
+		if err := <-results; err != nil {
+			return nil, err
+		}
+	}
+	return countHeld(), nil
+}
+
+func countHeld() fields {
+	count := 0
+	many.Range(func(lock, _ any) bool {
+		if lock.(*gavel.Lock).Check() == nil {
+			count++
+		}
+		return true
+	})
+	return fields{"count": count}
 }
 
 func (o order) churn(ctx context.Context) error {
@@ -101,7 +153,7 @@ func (o order) openSession(ctx context.Context) (fields, error) {
 	opened.Store(o.ID, s)
 	go func() {
 		<-s.Lost()
-		o.tell("lost", nil)
+		o.tell("lost", fields{"message": s.Check().Error()})
 	}()
 	return fields{"session": s.ID()}, nil
 }

@@ -26,7 +26,8 @@ type order struct {
 	Value                             string // This is in base64, except for proclaim.
 	Old, New                          []byte
 	Revision                          int64
-	Quiet, Digest                     bool
+	Quiet, Digest, Heeds              bool
+	Count                             int
 	Seconds                           float64
 	TTL, Timeout                      *float64
 	Shared                            bool
@@ -37,6 +38,7 @@ type order struct {
 	OnLost                            string   `json:"on_lost"`
 	ContentType                       string   `json:"content_type"`
 	IfRevision                        *int64   `json:"if_revision"`
+	Recursive                         bool
 
 	inbox chan string
 }
@@ -52,10 +54,13 @@ var (
 func main() {
 	began := time.Now()
 	var unusable error
+	options := []gavel.ClientOption{gavel.DefaultAuthor(os.Getenv("GAVEL_TEST_AUTHOR")), gavel.DefaultSessionName(os.Getenv("GAVEL_TEST_SESSION_NAME"))}
+	if path := os.Getenv("GAVEL_TEST_JWT_FILE"); path != "" {
+		options = append(options, gavel.JWTFile(path))
+	}
 	client, unusable = gavel.NewWithOptions(gavel.Settings{TokenFile: os.Getenv("GAVEL_TEST_TOKEN_FILE"), Clock: func() time.Duration {
 		return time.Since(began) + time.Duration(slept.Load())
-	}}, gavel.DefaultAuthor(os.Getenv("GAVEL_TEST_AUTHOR")), gavel.DefaultSessionName(os.Getenv("GAVEL_TEST_SESSION_NAME")),
-		gavel.JWTFile(os.Getenv("GAVEL_TEST_JWT_FILE")))
+	}}, options...)
 	inboxes, cancels := map[string]chan string{}, map[string]context.CancelFunc{}
 	for orders := json.NewDecoder(os.Stdin); orders.More(); {
 		var o order

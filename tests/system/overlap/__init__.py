@@ -1,0 +1,1 @@
+"""The overlap campaign: while one job works under a lock, no other does (docs/testing.md)."""
