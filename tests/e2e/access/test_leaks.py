@@ -2,6 +2,8 @@
 import random
 import time
 
+import pytest
+
 from support.access import ALL_KEYS, AccessCluster, Caller
 from support.asking import ask
 from support.run import Run
@@ -48,6 +50,7 @@ def share_in_which_the_key_is_slower(caller: Caller, method: str, pairs: int) ->
     return slower / pairs
 
 
+@pytest.mark.serial
 def test_a_denial_takes_as_long_for_an_existing_key_as_for_a_missing_one(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.deny_by_default()
