@@ -2,6 +2,7 @@
 import itertools
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -249,22 +250,29 @@ def test_merges_use_the_reserve_and_restore_it(run: Run) -> None:
         with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
             member, = cluster.members
             cluster.start()
-            # With its history, the state stays below its share: a third of itself plus the reserve.
-            cluster.write('grown', MIB)
-            for _ in range(120):  # This fills the key's history.
+            # A merge needs space for a second copy, so the state must not grow once the volume is full.
+            for _ in range(640):  # This fills both histories, with about 40 MiB.
                 cluster.write('hot', MIB // 16)
             reserve = member.directory / 'state/reserve'
-            await_that('room is reserved', lambda: reserve.stat().st_blocks * 512 >= 64 * MIB)
+
+            def is_reserve_full() -> bool:
+                return reserve.stat().st_blocks * 512 >= 64 * MIB
+
+            def is_space_reserved() -> bool:
+                # A member leaves up to 16 MiB free for its log.
+                return is_reserve_full() or shutil.disk_usage(member.volume).free <= 16 * MIB
+
+            member.await_state_written()
+            await_that('space is reserved', is_reserve_full)
+            member.fill_volume()
 
             for _ in range(6):
-                # The member must be idle, or the filler could take the space that a merge has just freed.
-                await_that('it is quiet', lambda: is_quiet(member))
-                member.fill_volume()
                 for _ in range(400):  # This is enough for a merge of all files.
                     cluster.write('hot', MIB // 16)
                 if restarts:
                     assert member.stop() == 0
                     cluster.start()
+                await_that('freed space is reserved', lambda: is_quiet(member) and is_space_reserved())
 
             member.free_volume()  # The check adds a key, which a full volume refuses.
             cluster.expect_healthy()
