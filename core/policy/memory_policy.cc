@@ -9,6 +9,10 @@ constexpr std::uint64_t idle_member_bytes = 64U << 20;
 // No member runs in less. The floor keeps the bounds that derive from a limit above zero.
 constexpr std::uint64_t memory_limit_min = 16U << 20;
 
+// A sample omits the kernel's memory and the code that is running, and a fetch goes on until the
+// next tick.
+constexpr std::uint64_t unmeasured_bytes = 16U << 20;
+
 std::uint64_t free_under(const MemoryLimit& limit) {
     return limit.bytes - std::min(limit.bytes, limit.used);
 }
@@ -39,11 +43,11 @@ const char* describe_source(MemoryLimit::Source source) {
 
 }  // namespace
 
-void MemoryPolicy::observe(const std::vector<MemoryLimit>& limits) {
+void MemoryPolicy::observe(const std::vector<MemoryLimit>& limits, std::uint64_t fetched_before) {
     if (limits.empty()) return;
     smallest_ = std::max(std::ranges::min(limits, {}, &MemoryLimit::bytes).bytes, memory_limit_min);
     tightest_ = std::ranges::min(limits, {}, margins_free);
-    fetched_at_sample_ = fetched_;
+    fetched_at_sample_ = std::min(fetched_before, fetched_);
 
     const std::uint64_t free = free_under(tightest_);
     const std::uint64_t critical = critical_margin(tightest_);
@@ -80,8 +84,9 @@ bool MemoryPolicy::affords_snapshot(std::optional<std::uint64_t> fetched) {
     // Resource limits count address space, which the allocator keeps and uses again.
     const bool counts_pages =
         tightest_.source == Source::cgroup || tightest_.source == Source::machine;
-    const std::uint64_t margin = critical_margin(tightest_) / 4;
-    const bool is_too_large = tightest_.bytes > 0 && counts_pages && fetched_ > margin &&
+    const std::uint64_t negligible = critical_margin(tightest_) / 4;
+    const std::uint64_t margin = std::max(negligible, unmeasured_bytes);
+    const bool is_too_large = tightest_.bytes > 0 && counts_pages && fetched_ > negligible &&
                               free_under(tightest_) < margin + (fetched_ - fetched_at_sample_);
     has_abandoned_snapshot_ = fetched && (has_abandoned_snapshot_ || is_too_large);
     return !is_too_large;

@@ -35,8 +35,9 @@ public:
     };
 
     // The pressure rises by at most one step for each sample, so an alarm comes first. A sample
-    // without limits changes nothing.
-    void observe(const std::vector<MemoryLimit>& limits);
+    // without limits changes nothing. A fetch goes on while a sample is being read, so the caller
+    // passes the value of fetched() from before it.
+    void observe(const std::vector<MemoryLimit>& limits, std::uint64_t fetched_before = 0);
     // The size of the process would mislead: it includes requests in flight, a snapshot that is
     // being fetched, and freed pages that the allocator keeps.
     void observe_state(const statemachine::StateMemory& state);
@@ -45,6 +46,7 @@ public:
     // of critical pressure then stays until no snapshot is needed.
     [[nodiscard]] bool affords_snapshot(std::optional<std::uint64_t> fetched);
 
+    std::uint64_t fetched() const { return fetched_; }
     Pressure pressure() const { return pressure_; }
     // The limit that is closest to being reached.
     const MemoryLimit& tightest() const { return tightest_; }

@@ -97,9 +97,9 @@ void DiskMonitor::sample_memory() {
     sampled_at_ = Clock::now();
     const auto limits = std::make_shared<std::vector<core::MemoryLimit>>();
     disk_.run_aside([limits] { *limits = read_limits_without_freed_pages(); },
-                    [this, limits] {
+                    [this, limits, fetched = policy_.memory().fetched()] {
                         is_sampling_ = false;
-                        policy_.memory().observe(*limits);
+                        policy_.memory().observe(*limits, fetched);
                         restrict_huge_pages(policy_.memory());
                     });
 }

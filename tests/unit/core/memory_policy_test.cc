@@ -164,7 +164,7 @@ TEST(MemoryPolicy, AbandonsASnapshotThatWouldGetTheMemberKilled) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(1'000, 600)});
     EXPECT_TRUE(policy.affords_snapshot(300U << 20U));
-    policy.observe({cgroup_of_mib(1'000, 900)});
+    policy.observe({cgroup_of_mib(1'000, 900)}, policy.fetched());
     EXPECT_TRUE(policy.affords_snapshot(370U << 20U));
     EXPECT_FALSE(policy.affords_snapshot(380U << 20U));
 
@@ -173,6 +173,25 @@ TEST(MemoryPolicy, AbandonsASnapshotThatWouldGetTheMemberKilled) {
     EXPECT_EQ(policy.pressure_alarm()->code, AlarmCode::memory_exhausted);
     EXPECT_TRUE(policy.affords_snapshot(std::nullopt));
     EXPECT_EQ(policy.pressure_alarm(), std::nullopt);
+}
+
+TEST(MemoryPolicy, CountsWhatWasFetchedWhileASampleWasBeingRead) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(1'000, 600)});
+    EXPECT_TRUE(policy.affords_snapshot(300U << 20U));
+    const std::uint64_t before = policy.fetched();
+    EXPECT_TRUE(policy.affords_snapshot(350U << 20U));
+
+    policy.observe({cgroup_of_mib(1'000, 900)}, before);
+
+    EXPECT_FALSE(policy.affords_snapshot(380U << 20U));
+}
+
+TEST(MemoryPolicy, LeavesMemoryForTheKernelUnderASmallLimit) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(320, 200)});
+    EXPECT_TRUE(policy.affords_snapshot(100U << 20U));
+    EXPECT_FALSE(policy.affords_snapshot(106U << 20U));
 }
 
 TEST(MemoryPolicy, FetchesASmallSnapshotUnderThePressureOfOtherProcesses) {
