@@ -9,6 +9,7 @@
 
 #include "base/hash.h"
 #include "core/state/row_room.h"
+#include "statemachine/rows/rows.h"
 
 namespace gavel::core {
 
@@ -25,19 +26,20 @@ void DirtyRows::merge(const Place& latest) {
     const auto [hash, at, bytes] = latest;
     const Table table = rows_[at].key.table;
     Index& index = index_for(table, hash);
-    const auto [place, is_new] = index.insert(latest);
-    if (is_new) return;
-
     const bool is_gone = std::holds_alternative<std::monostate>(rows_[at].value);
-    statemachine::RowValue& kept = rows_[place->at].value;
-    // Rows of these tables are written only once. One that is deleted before it was handed to the
-    // disk needs no write at all.
-    const bool needs_no_write = (table == Table::history || table == Table::versions) && is_gone &&
-                                !std::holds_alternative<std::monostate>(kept);
-    bytes_ -= std::exchange(place->bytes, bytes);
-    kept = std::move(rows_[at].value);
-    holes_.push_back(at);
-    if (!needs_no_write) return;
+    // A row that is created and deleted between two commits needs no write at all.
+    bool is_transient = is_gone && earliest_revision_of(rows_[at].key) > taken_through_;
+    const auto [place, is_new] = index.insert(latest);
+    if (!is_new) {
+        statemachine::RowValue& kept = rows_[place->at].value;
+        // Rows of these tables are written only once.
+        if (is_gone && (table == Table::history || table == Table::versions))
+            is_transient = !std::holds_alternative<std::monostate>(kept);
+        bytes_ -= std::exchange(place->bytes, bytes);
+        kept = std::move(rows_[at].value);
+        holes_.push_back(at);
+    }
+    if (!is_transient) return;
     bytes_ -= bytes;
     holes_.push_back(place->at);
     index.erase(place);
@@ -51,7 +53,6 @@ RowBlocks DirtyRows::take() {
     }
     holes_.clear();
     history_index_.clear();
-    requests_index_.clear();
     for (Index& index : other_indexes_) index.clear();
     bytes_ = 0;
     return std::exchange(rows_, RowBlocks());
@@ -59,7 +60,6 @@ RowBlocks DirtyRows::take() {
 
 DirtyRows::Index& DirtyRows::index_for(statemachine::Table table, std::uint64_t hash) {
     if (table == statemachine::Table::history) return history_index_;
-    if (table == statemachine::Table::requests) return requests_index_;
     // The hash table itself uses the highest and the lowest bits.
     return other_indexes_[(hash >> 16U) % shard_count];
 }
@@ -87,6 +87,7 @@ void UnwrittenState::add(std::vector<statemachine::Row>&& rows, std::uint64_t co
 
 StateBatch UnwrittenState::take_batch(const statemachine::Machine& machine) {
     StateBatch batch{.globals = machine.globals(), .bytes = dirty_->bytes()};
+    dirty_->set_taken_through(machine.applied());
     batch.rows = dirty_->take();
     cost_ = 0;
     return batch;

@@ -67,6 +67,8 @@ public:
     void mark(statemachine::Row&& row);
     // Returns each key once, in no particular order.
     RowBlocks take();
+    // No commit so far has a row that a later revision created.
+    void set_taken_through(statemachine::Revision revision) { taken_through_ = revision; }
 
     std::size_t size() const { return rows_.size() - holes_.size(); }
     // Estimates the size of the pages that a commit would write.
@@ -97,13 +99,13 @@ private:
 
     RowBlocks rows_;
     std::vector<std::uint32_t> holes_;  // These rows are unused, and new rows replace them.
-    // Every command changes rows of these two small tables. Separate indexes stay in the cache.
+    // Nearly every command changes this small table. A separate index stays in the cache.
     Index history_index_{0, Hash{}, SameKey{&rows_}};
-    Index requests_index_{0, Hash{}, SameKey{&rows_}};
     // Clients wait while a hash table grows, so the other rows are spread over many small ones.
     static constexpr std::size_t shard_count = 32;
     std::vector<Index> other_indexes_{shard_count, Index(0, Hash{}, SameKey{&rows_})};
     std::uint64_t bytes_ = 0;
+    statemachine::Revision taken_through_ = UINT64_MAX;
 };
 
 // This is added to the cost of a command after its execution. It covers the memory that the changed

@@ -37,11 +37,13 @@ std::uint64_t number_in(const RowKey& row) {
     return number;
 }
 
+bool belongs_to_a_session(Table table) {
+    return table == Table::sessions || table == Table::holders || table == Table::waiters;
+}
+
 std::uint64_t* part_for(Table table, StateMemory& memory) {
     if (table == Table::versions) return &memory.key_history;
-    const bool is_of_a_session =
-        table == Table::sessions || table == Table::holders || table == Table::waiters;
-    return is_of_a_session ? &memory.sessions : nullptr;
+    return belongs_to_a_session(table) ? &memory.sessions : nullptr;
 }
 
 bool has_lower_key(const Row* one, const Row* other) { return one->key < other->key; }
@@ -150,6 +152,11 @@ RowKey identity_row(std::string_view name) {
 RowKey issuer_row(std::string_view name) { return {Table::access, std::string("j").append(name)}; }
 
 RowKey token_row(TokenId id) { return {Table::access, 't' + big_endian<8>(id)}; }
+
+// The ID of a session and the place of a waiter are the revisions that created them.
+Revision earliest_revision_of(const RowKey& row) {
+    return belongs_to_a_session(row.table) ? number_in(row) : 0;
+}
 
 void RowSums::add(Table table, RowMeasure row) {
     hash += row.hash;

@@ -32,6 +32,10 @@ RowKey identity_row(std::string_view name);
 RowKey issuer_row(std::string_view name);
 RowKey token_row(TokenId id);
 
+// Returns a revision below which no state can have had this row, or 0 if its key does not show
+// that.
+Revision earliest_revision_of(const RowKey& row);
+
 // The rows that the running command changed, and the sums of the hashes and of the memory of all
 // rows there are.
 //

@@ -8,6 +8,7 @@
 #include "core/state/row_room.h"
 #include "core/state/unwritten_state.h"
 #include "statemachine/limits.h"
+#include "statemachine/rows/rows.h"
 
 namespace gavel::core {
 namespace {
@@ -41,6 +42,22 @@ TEST(DirtyRows, KeepTheLatestValueOfEachRowAndDropTransientHistory) {
         }
         EXPECT_EQ(bytes, 0U);
     }
+}
+
+TEST(DirtyRows, WriteTheDeletionOnlyOfASessionThatACommitMayHave) {
+    using statemachine::session_row;
+    DirtyRows dirty;
+    dirty.set_taken_through(10);
+    for (const statemachine::SessionId id : {10U, 11U}) {
+        dirty.mark({session_row(id), std::make_shared<const statemachine::Session>()});
+        dirty.mark({session_row(id), std::monostate{}});
+    }
+    dirty.mark({session_row(12), std::monostate{}});
+
+    EXPECT_EQ(dirty.bytes(), room_to_commit(session_row(10), {}));
+    const RowBlocks rows = dirty.take();
+    ASSERT_EQ(rows.size(), 1U);
+    EXPECT_EQ(rows[0].key, session_row(10));
 }
 
 // A member checks between two messages whether its next commit has grown too large.
