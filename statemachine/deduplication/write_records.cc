@@ -48,6 +48,11 @@ const auto& existing_record(const Map& records, Revision revision) {
     return *found->second;
 }
 
+// The pointer does not own the record, which saves an allocation.
+RowMeasure measure_of(const RowKey& row, const WriteRecord& record) {
+    return measure_row(row, Ptr<WriteRecord>(Ptr<WriteRecord>(), &record));
+}
+
 }  // namespace
 
 PackedOutcome::PackedOutcome(const Outcome& outcome)
@@ -165,14 +170,19 @@ std::optional<TimeMs> WriteRecords::first_time_after(TimeMs time) const {
 
 void WriteRecords::put(Step& step, const WriteRecord& record) {
     const auto [named, is_new] = by_name_.try_emplace(record.name, record.revision);
-    if (!is_new) erase_row(step, std::exchange(named->second, record.revision));
+    RowKey row = write_row(record);
+    RowMeasure replaced;
+    if (!is_new) replaced = measure_of(row, take(std::exchange(named->second, record.revision)));
     insert(record);
-    step.rows.put(write_row(record), std::make_shared<const WriteRecord>(record));
+    step.rows.put(std::move(row), std::make_shared<const WriteRecord>(record), replaced);
 }
 
 void WriteRecords::erase(Step& step, Revision revision) {
-    by_name_.erase(summary(revision).name);
-    erase_row(step, revision);
+    const WriteRecord record = take(revision);
+    by_name_.erase(record.name);
+    RowKey row = write_row(record);
+    const RowMeasure measure = measure_of(row, record);
+    step.rows.erase(std::move(row), measure);
 }
 
 void WriteRecords::settle(Step& step, const SettledWait& wait) {
@@ -194,18 +204,17 @@ void WriteRecords::insert(const WriteRecord& record) {
     by_revision_.emplace_hint(by_revision_.end(), record.revision, std::move(stored));
 }
 
-void WriteRecords::erase_row(Step& step, Revision revision) {
+WriteRecord WriteRecords::take(Revision revision) {
     const auto found = by_revision_.find(revision);
-    auto record = std::make_shared<const WriteRecord>(found->second->unpack(revision));
-    bytes_.at(static_cast<std::size_t>(record->pool)) -= found->second->bytes();
-    const auto own = by_owner_.find(record->name.owner);
+    invariant(found != by_revision_.end(), "the write record exists");
+    WriteRecord record = found->second->unpack(revision);
+    bytes_.at(static_cast<std::size_t>(record.pool)) -= found->second->bytes();
+    const auto own = by_owner_.find(record.name.owner);
     own->second.revisions.erase(revision);
     own->second.bytes -= found->second->bytes();
     if (own->second.revisions.empty()) by_owner_.erase(own);
     by_revision_.erase(found);
-    RowKey row = write_row(*record);
-    const RowMeasure measure = measure_row(row, std::move(record));
-    step.rows.erase(std::move(row), measure);
+    return record;
 }
 
 void WriteRecords::load(const WriteRecord& record) {

@@ -69,7 +69,8 @@ public:
     std::optional<Summary> oldest_of(IdentityId owner, Revision after = 0) const;
     IdentityId heaviest_owner() const;  // There must be a record.
 
-    // Replaces the record of the same name, if there is one.
+    // Replaces the record of the same name, if there is one. That of a plain key must have the same
+    // revision, because its row is named by that.
     void put(Step& step, const WriteRecord& record);
     void erase(Step& step, Revision revision);
     // Replaces the outcome of the acquire that began this wait, if it has a record here.
@@ -98,7 +99,8 @@ private:
     };
 
     void insert(const WriteRecord& record);
-    void erase_row(Step& step, Revision revision);
+    // Removes the record from all indexes but `by_name_`.
+    WriteRecord take(Revision revision);
 
     absl::btree_map<Revision, std::unique_ptr<const Stored>> by_revision_;
     absl::btree_map<WriteName, Revision> by_name_;
