@@ -61,8 +61,9 @@ class Block:
         self._cancels_before = self._task.cancelling() if self._task else 0
         self._greenlet = sys.modules['gevent'].getcurrent() if green_threads() == 'gevent' else None
         self._has_ended = self._is_told = self._has_cancelled = self._is_pending = False
+        self._has_failed = self._is_interrupted = False
         self._raised: LockLost | None = None
-        self._offshoots = Offshoots(self.surrounds_caller, self._task)
+        self._offshoots = Offshoots(hold, self.surrounds_caller, self._task)
         self._keeps_lock: Callable[[], bool] = lambda: False
         self._outer_holds = enclosing_holds()
         if caller and self._thread == threading.main_thread().ident:
@@ -114,11 +115,17 @@ class Block:
             # The exit at the deadline limits the wait for work that may never end.
             must_stop = any(hold.loss.why and hold.loss.exits and not hold.is_released
                             for hold in (self.hold, *self._outer_holds))
-            if must_stop or self._is_told:
+            # Other errors spare running children, tasks and threads, because libraries start those lazily.
+            self._has_failed = must_stop or (error is not None and self._offshoots.is_guarded())
+            self._is_interrupted = self._has_failed and isinstance(error, KeyboardInterrupt | SystemExit)
+            if must_stop or self._is_told or self._is_interrupted:
                 self._offshoots.kill_processes()
+            if must_stop or self._is_told:
                 self._offshoots.cancel_tasks()
             if must_stop:
                 self._keeps_lock = self._offshoots.is_alive
+            elif self._is_interrupted:
+                self._keeps_lock = self._offshoots.has_foreground_work
             elif isinstance(error, asyncio.CancelledError):
                 self._keeps_lock = self._offshoots.has_uncancellable_work
         is_own = bool(self._task and self._has_cancelled and self._task.uncancel() <= self._cancels_before)
@@ -126,15 +133,20 @@ class Block:
 
     def defer(self, release: Callable[[], object]) -> bool:
         """Releases the lock later if work that the block started still runs. Returns False if none does."""
-        if not self._keeps_lock():
+        keeps_lock = self._keeps_lock()
+        if self._has_failed:
+            self._offshoots.kill_orphans()
+        if not keeps_lock:
             self._offshoots.close()
             return False
 
         def finish() -> None:
             while self._keeps_lock():
                 time.sleep(RETRY)
-            if self.hold.loss.why:
+            if self.hold.loss.why or self._is_interrupted:
                 self._offshoots.kill_processes()
+            if self._has_failed:
+                self._offshoots.kill_orphans()
             self._offshoots.close()
             release()
             atexit.unregister(thread.join)

@@ -1,11 +1,14 @@
 """Tracks the work that a block starts, which an exception in the block does not stop.
 
 The standard library does not record who started a task, thread, pool job or subprocess. So the first block
-wraps the methods that start them. A wrapper only reports to the blocks around its caller."""
+wraps the methods that start them. A wrapper only reports to the blocks around its caller.
+
+Popen also puts a marker into the child's environment, which identifies the orphans of that child."""
 import asyncio
 import contextlib
 import contextvars
 import functools
+import os
 import threading
 import time
 from collections.abc import Callable
@@ -15,12 +18,18 @@ from pathlib import Path
 from subprocess import Popen
 from typing import Any
 
-from .processes import kill_trees, start_of, with_descendants
+from .hold import Hold
+from .processes import environments_with, kill_trees, start_of, with_descendants
+from .termination import Termination
 
 # The threads of these packages serve the whole program. The jobs of a pool count instead of its threads.
 _SHARED_THREADS = ('gavel.', 'concurrent.', 'anyio.', 'multiprocessing.queues.')
 # Tasks and asyncio.to_thread() inherit this. It may still list blocks that have ended.
 _owners = contextvars.ContextVar[tuple['Offshoots', ...]]('gavel.offshoots', default=())
+# These blocks have started a process, and are not closed yet.
+_parents: set['Offshoots'] = set()
+# This is the index of `env` among the positional arguments of Popen.
+_ENV = 10
 
 
 class Offshoots:
@@ -28,8 +37,10 @@ class Offshoots:
 
     It finds no subprocesses on a platform without Linux's /proc."""
 
-    def __init__(self, surrounds_caller: Callable[[], bool], task: asyncio.Task[Any] | None) -> None:
+    def __init__(self, hold: Hold, surrounds_caller: Callable[[], bool],
+                 task: asyncio.Task[Any] | None) -> None:
         """Starts to track the caller, which runs in `task`."""
+        self._hold, self._loop = hold, task.get_loop() if task else None
         self._surrounds_caller: Callable[[], bool] | None = surrounds_caller
         self._began = time.monotonic()
         self._jobs: set[Future[Any]] = set()
@@ -37,12 +48,21 @@ class Offshoots:
         self._threads: dict[int, threading.Thread] = {}
         self._starts: dict[int, float | None] = {}  # The start time tells a process from a later one.
         self._pool_workers: set[int] = set()  # These also serve the jobs of later callers.
-        loop: type | None = type(task.get_loop()) if task else None
+        self._id, self._has_marked = os.urandom(8).hex(), False  # Each marker starts with the ID.
+        self._markers: dict[str, int] = {}  # These have the pids of running children, or 0 during the start.
+        loop: type | None = type(self._loop) if self._loop else None
         _install(loop)
         _owners.set((*(each for each in _owners.get() if each._surrounds_caller), self))
 
     def close(self) -> None:
         self._surrounds_caller = None
+        if self in _parents:
+            _parents.discard(self)
+            _termination.update()
+
+    def is_guarded(self) -> bool:
+        """Returns whether the library must stop this work. A program takes that duty with `on_lost`."""
+        return self._hold.loss.exits and self._holds_lock()
 
     def has_jobs(self) -> bool:
         return any(not job.done() for job in self._jobs.copy())
@@ -50,8 +70,11 @@ class Offshoots:
     def has_uncancellable_work(self) -> bool:
         return self.has_jobs() or bool(self._running_processes())
 
+    def has_foreground_work(self) -> bool:
+        return self.has_jobs() or any(not thread.daemon for thread in self._running_threads())
+
     def is_alive(self) -> bool:
-        return (self.has_jobs() or any(thread.is_alive() for thread in self._threads.copy().values())
+        return (self.has_jobs() or bool(self._running_threads())
                 or any(not (task.done() or task.get_loop().is_closed()) for task in self._tasks.copy()))
 
     def find_processes(self, thread: int | None = None) -> None:
@@ -69,6 +92,14 @@ class Offshoots:
 
     def kill_processes(self) -> None:
         kill_trees(self._running_processes())
+        self._markers.clear()  # A killed child counts as exited, although that takes a moment.
+
+    def kill_orphans(self) -> None:
+        """Kills what the exited children have left behind."""
+        killed: set[int] = set()
+        while found := self._orphans() - killed:  # An orphan may fork and exit during the search.
+            kill_trees(found)
+            killed |= found
 
     def cancel_tasks(self) -> None:
         for task in self._tasks.copy():
@@ -76,11 +107,39 @@ class Offshoots:
                 with contextlib.suppress(RuntimeError):  # The event loop may be closed.
                     task.get_loop().call_soon_threadsafe(task.cancel)
 
+    def _holds_lock(self) -> bool:
+        return not (self._hold.is_released or self._hold.lease.is_inherited())
+
+    def _running_threads(self) -> list[threading.Thread]:
+        # Before Python 3.13, is_alive() is False for a running thread whose join() was interrupted.
+        for key in set(self._threads) - set(map(id, threading.enumerate())):
+            self._threads.pop(key, None)
+        return list(self._threads.copy().values())
+
     def _running_processes(self) -> set[int]:
+        """Also forgets the processes that have exited."""
         for pid, start in self._starts.copy().items():
             if not start or start_of(pid) != start:
                 self._starts.pop(pid, None)
+        for marker, pid in self._markers.copy().items():
+            if pid and pid not in self._starts:
+                self._markers.pop(marker, None)
         return set(self._starts) - self._pool_workers
+
+    def _orphans(self) -> set[int]:
+        marked = environments_with(self._id) if self._has_marked else {}
+        self._running_processes()
+        return {pid for pid, text in marked.items() if not any(each in text for each in self._markers.copy())}
+
+    def _has_processes(self) -> bool:
+        self._running_processes()
+        return bool(self._starts or self._markers or self._orphans())
+
+    def _watch_termination(self) -> None:
+        _parents.add(self)
+        if not _termination.update() and self._loop:
+            with contextlib.suppress(RuntimeError):  # The event loop may be closed.
+                self._loop.call_soon_threadsafe(_termination.update)
 
     def _add_job(self, pool: object, job: Future[Any]) -> None:
         self._pool_workers.update(getattr(pool, '_processes', None) or ())
@@ -92,14 +151,38 @@ class Offshoots:
         task.add_done_callback(self._tasks.discard)
 
     def _add_thread(self, thread: threading.Thread, _: None) -> None:
-        for key, each in self._threads.copy().items():
-            if not each.is_alive():
-                self._threads.pop(key, None)
+        self._running_threads()
         self._threads[id(thread)] = thread
 
     def _add_process(self, process: Popen[Any] | asyncio.subprocess.Process | BaseProcess, _: None) -> None:
         if process.pid and process.pid not in self._running_processes():
             self._starts[process.pid] = start_of(process.pid)
+            if not isinstance(process, Popen):
+                self._watch_termination()
+
+    def _mark(self, environment: dict[str, str]) -> str:
+        """Prepares the environment of a new child, and returns its marker."""
+        self._has_marked = True
+        marker = f'{self._id}.{os.urandom(8).hex()}'
+        for name, item in (('GAVEL_BLOCKS', marker), ('GAVEL_ENCLOSING_SESSIONS', self._hold.lease.id)):
+            environment[name] = ','.join(filter(None, [environment.get(name), item]))
+        self._markers[marker] = 0
+        self._watch_termination()
+        return marker
+
+
+def _guarded_parents() -> list[Offshoots]:
+    return [each for each in _parents.copy() if each.is_guarded()]
+
+
+def _kill_all() -> None:
+    for each in _guarded_parents():
+        each._pool_workers.clear()  # There will be no later callers.
+        each.kill_processes()
+        each.kill_orphans()
+
+
+_termination = Termination(lambda: any(each._has_processes() for each in _guarded_parents()), _kill_all)
 
 
 def _owners_of_caller() -> list[Offshoots]:
@@ -125,6 +208,43 @@ def _wrap(kind: type, name: str, add: Callable[[Offshoots, Any, Any], None]) -> 
     setattr(kind, name, wrapper)
 
 
+def _wrap_popen() -> None:
+    start, record_exit = Popen.__init__, getattr(Popen, '_handle_exitstatus', None)
+
+    @functools.wraps(start)
+    def start_marked(self: Popen[Any], /, *arguments: Any, **options: Any) -> None:
+        if not (owners := _owners_of_caller()):
+            return start(self, *arguments, **options)
+        markers: dict[Offshoots, str] = {}
+        try:
+            if holders := [each for each in dict.fromkeys(owners) if each._holds_lock()]:
+                given = arguments[_ENV] if len(arguments) > _ENV else options.get('env')
+                environment = {os.fsdecode(name): os.fsdecode(value)
+                               for name, value in (os.environ if given is None else given).items()}
+                markers = {each: each._mark(environment) for each in holders}
+                if len(arguments) > _ENV:
+                    arguments = (*arguments[:_ENV], environment, *arguments[_ENV + 1:])
+                else:
+                    options['env'] = environment
+            start(self, *arguments, **options)
+            for each in owners:
+                each._add_process(self, None)
+        finally:
+            for each, marker in markers.items():
+                each._markers[marker] = getattr(self, 'pid', None) or -1
+            _termination.update()  # The start may have failed.
+
+    # A wrapper around wait() would shield the whole wait from LockLost.
+    def record_exit_and_update(*arguments: object, **options: object) -> None:
+        if record_exit:
+            record_exit(*arguments, **options)
+        if _parents:
+            _termination.update()
+
+    setattr(Popen, '__init__', start_marked)
+    setattr(Popen, '_handle_exitstatus', record_exit_and_update)
+
+
 @functools.cache
 def _install(loop: type | None) -> None:
     if loop:
@@ -135,5 +255,5 @@ def _install(loop: type | None) -> None:
         _wrap(threading.Thread, 'start', Offshoots._add_thread)
         _wrap(ThreadPoolExecutor, 'submit', Offshoots._add_job)
         _wrap(ProcessPoolExecutor, 'submit', Offshoots._add_job)
-        _wrap(Popen, '__init__', Offshoots._add_process)
+        _wrap_popen()
         _wrap(BaseProcess, 'start', Offshoots._add_process)

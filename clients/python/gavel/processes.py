@@ -69,9 +69,30 @@ def start_of(pid: int) -> float | None:
     return ticks and ticks / os.sysconf('SC_CLK_TCK')
 
 
+def environments_with(text: str) -> dict[int, str]:
+    """Returns the initial environment of each process that has `text` in it."""
+    found = {}
+    for pid in _all_processes():
+        with contextlib.suppress(OSError), open(f'/proc/{pid}/environ', 'rb', buffering=0) as file:
+            if text in (environment := file.read().decode('latin-1')):
+                found[pid] = environment
+    return found
+
+
+def has_default_action(number: int) -> bool:
+    """Unlike signal.getsignal(), this sees the handlers of C code. It is False without Linux's /proc."""
+    ignored, caught = (_status_field(os.getpid(), index) for index in (30, 31))
+    return ignored is not None and caught is not None and not (ignored | caught) & 1 << (number - 1)
+
+
+def _all_processes() -> list[int]:
+    with contextlib.suppress(OSError):
+        return [int(name) for name in os.listdir('/proc') if name.isdigit()]
+    return []
+
+
 def _children_of(parents: set[int]) -> set[int]:
-    pids = (int(each.name) for each in Path('/proc').glob('[0-9]*'))
-    return {pid for pid in pids if _status_field(pid, 1) in parents}
+    return {pid for pid in _all_processes() if _status_field(pid, 1) in parents}
 
 
 def _status_field(pid: int, index: int) -> int | None:
