@@ -334,6 +334,14 @@ inline constexpr auto fields<MemberKey> = Fields{
     field<3, &MemberKey::is_removed>,
 };
 
+template <>
+inline constexpr auto fields<RequestWindow> = Fields{
+    field<1, &RequestWindow::member>,
+    field<2, &RequestWindow::boot>,
+    field<3, &RequestWindow::highest>,
+    field<4, &RequestWindow::executed, Text<Limits{}.request_window / 8>>,
+};
+
 // Programs of level 1 do not know this field.
 struct LevelAboveFirst : UpTo<newest_level> {
     static bool is_omitted(FormatLevel level) { return level <= first_level; }
@@ -368,6 +376,7 @@ inline constexpr auto fields<Globals> = Fields{
     inner_field<29, &Globals::longest_leases, &LongestLeases::period_began, Duration,
                 one_holder_level>,
     field<30, &Globals::member_keys, List<unlimited>, one_holder_level>,
+    field<31, &Globals::request_windows, List<unlimited>, request_window_level>,
 };
 
 }  // namespace gavel::proto::wire

@@ -34,7 +34,7 @@ struct Limits {
     std::size_t rolled_back_keys = 10'000;        // Changed by one RollBack.
     std::size_t rolled_back_looked_at = 100'000;  // Keys with the prefix, gone ones included.
     std::uint64_t rolled_back_bytes = 4ULL << 20;
-    std::size_t request_window = 4'096;  // Numbers remembered per member, W of requests.h.
+    std::size_t request_window = 4'096;  // Numbers remembered per member: RequestWindow.
     std::size_t voters = 7;
     std::size_t members = 32;          // Voters and learners of one epoch.
     std::size_t pending_epochs = 16;   // Decided, and not governing yet.

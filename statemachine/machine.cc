@@ -9,7 +9,8 @@
 #include "statemachine/access/revocation.h"
 #include "statemachine/clocks.h"
 #include "statemachine/deduplication/deduplication.h"
-#include "statemachine/deduplication/requests.h"
+#include "statemachine/deduplication/request_windows.h"
+#include "statemachine/legacy/requests.h"
 #include "statemachine/lock_pause.h"
 #include "statemachine/rows/prepared_rows.h"
 #include "statemachine/rows/row_hash.h"
@@ -82,7 +83,9 @@ public:
         versions.expire(step);
         pins.expire(step.age_clock);
         if (!globals.removed.empty()) {
-            requests_.forget(step, [this](MemberNumber id) { return members.is_gone(id); });
+            const auto is_gone = [this](MemberNumber id) { return members.is_gone(id); };
+            requests_.forget(step, is_gone);
+            windows_.forget(is_gone);
         }
         const bool is_certified = entry.caller.by == Caller::By::certificate;
         auto certified = is_certified ? registry.state()->rights_of(entry.caller) : nullptr;
@@ -142,7 +145,7 @@ public:
         if (!locks.finish_load() || !keys.finish_load()) return false;
         usage_ = count_usage();
         return versions.finish_load(globals.versions_floor) && registry.finish_load() &&
-               rows_.hash() == globals.rows_hash && members.is_sound();
+               rows_.hash() == globals.rows_hash && members.is_sound() && windows_.is_valid();
     }
 
     UsageLedger count_usage() const {
@@ -179,6 +182,7 @@ public:
     UsageLedger usage_;
     std::vector<WaitEvent> wait_events_;  // Every command reuses this, to save an allocation.
     Requests requests_{limits};
+    RequestWindows windows_{limits, globals};
     Deduplication deduplication_{limits, globals};
 
 private:
@@ -191,8 +195,16 @@ private:
         if (step.changes_consul_session) globals.sessions_changed = step.revision;
     }
 
-    // A request id is executed once; whatever it was answered is its answer for ever.
     Answer answer_once(Step& step, const Entry& entry) {
+        if (step.level < request_window_level) return answer_once_by_rows(step, entry);
+        if (members.is_gone(entry.request.member) || !windows_.admit(entry.request)) {
+            return {RequestTooOld{}, step.revision, false};
+        }
+        return answer_if_allowed(step, entry);
+    }
+
+    // Below level 9, each request has a row, from which a duplicate gets the first outcome.
+    Answer answer_once_by_rows(Step& step, const Entry& entry) {
         if (requests_.too_old(entry.request) || members.is_gone(entry.request.member)) {
             return {RequestTooOld{}, step.revision, false};
         }
@@ -201,6 +213,7 @@ private:
         }
         Answer answer = answer_if_allowed(step, entry);
         requests_.record(step, entry.request, answer.revision, answer.outcome);
+        if (globals.level >= request_window_level) requests_.move_to(step, windows_);
         return answer;
     }
 
@@ -346,6 +359,7 @@ void Machine::check_invariants() const {
     impl_->quotas.check_invariants(
         [this](std::string_view prefix) { return impl_->keys.use_of(prefix); });
     impl_->requests_.check_invariants();
+    invariant(impl_->windows_.is_valid(), "each request window has its newest request");
     impl_->deduplication_.check_invariants();
     impl_->history.check_invariants();
     impl_->delays.check_invariants();
@@ -495,7 +509,7 @@ std::size_t Machine::name_count(std::string_view prefix, std::size_t most) const
     return impl_->timeline.name_count(prefix, most);
 }
 bool Machine::has_executed(const RequestId& request) const {
-    return impl_->requests_.find(request) != nullptr;
+    return impl_->windows_.has_executed(request) || impl_->requests_.find(request) != nullptr;
 }
 std::size_t Machine::key_count() const { return impl_->keys.size(); }
 std::size_t Machine::key_count(std::string_view prefix) const {

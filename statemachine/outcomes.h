@@ -236,6 +236,7 @@ struct IdempotencyKeyExpired {
 };
 
 // The request id is of an older run of its member, or too far behind its newest: not executed.
+// From level 9 on, this is also the outcome of a duplicate, which no client receives.
 struct RequestTooOld {
     bool operator==(const RequestTooOld&) const = default;
 };

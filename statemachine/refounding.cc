@@ -101,6 +101,7 @@ Refounding refound(const Machine& old, Revision base, Member founder, OldAccess 
     globals.history_floor = base - 1;
     globals.applied = base - 1;
     globals.reading = {};  // Ballots begin anew.
+    globals.request_windows.clear();
     remove_members(globals.epochs, base + 1, old.limits().removed_members, globals.removed);
     globals.next_member = static_cast<MemberNumber>(founder.id + 1);
     const std::uint64_t epoch = globals.epochs.back().number + 1;

@@ -223,7 +223,7 @@ struct HistoryGap {
     bool operator==(const HistoryGap&) const = default;
 };
 
-// A number of a member's request window, with its first outcome.
+// A number of a member's request window, with its first outcome; below level 9.
 struct RequestRecord {
     RequestId request{};
     Revision revision{};
@@ -310,6 +310,15 @@ struct LongestLeases {
     bool operator==(const LongestLeases&) const = default;
 };
 
+// Records which of a member's latest requests have been executed.
+struct RequestWindow {
+    MemberNumber member{};
+    std::uint64_t boot{};     // This is the newest run of the member that has sent a request.
+    std::uint64_t highest{};  // The window ends with this request number.
+    std::string executed{};   // This has one bit for each number modulo Limits::request_window.
+    bool operator==(const RequestWindow&) const = default;
+};
+
 // What belongs to no row: written with every commit of rows, in the same transaction.
 struct Globals {
     Revision applied{};
@@ -344,7 +353,8 @@ struct Globals {
     std::uint32_t inherited_fingerprint{};
     TimeMs locks_paused_until{};  // By the age clock; 0 if locks are not paused.
     LongestLeases longest_leases{};
-    std::vector<MemberKey> member_keys{};  // From level 9 on. The oldest is first.
+    std::vector<MemberKey> member_keys{};          // From level 9 on. The oldest is first.
+    std::vector<RequestWindow> request_windows{};  // From level 9 on.
     bool operator==(const Globals&) const = default;
 };
 

@@ -540,7 +540,7 @@ RowMeasure measure_row(const KeyView& key) {
 }
 
 std::uint64_t state_hash(const Globals& globals) {
-    static_assert(fields_of<Globals> == 23);
+    static_assert(fields_of<Globals> == 24);
     static_assert(fields_of<RemovedMember> == 5);
     static_assert(fields_of<Epoch> == 3);
     static_assert(fields_of<Member> == 6);
@@ -583,6 +583,11 @@ std::uint64_t state_hash(const Globals& globals) {
     static_assert(fields_of<MemberKey> == 3);
     for (const MemberKey& key : globals.member_keys)
         digest.number(30).number(key.member).text(key.sha256).number(key.is_removed ? 1 : 0);
+    static_assert(fields_of<RequestWindow> == 4);
+    for (const RequestWindow& window : globals.request_windows) {
+        digest.number(31).number(window.member).number(window.boot).number(window.highest);
+        digest.text(window.executed);
+    }
     return digest.value();
 }
 

@@ -588,7 +588,8 @@ Globals globals_sample() {
         .inherited_fingerprint = 18,
         .locks_paused_until = 19,
         .longest_leases = {20, 21, 22},
-        .member_keys = {{3, "AB", true}}};
+        .member_keys = {{3, "AB", true}},
+        .request_windows = {{1, 23, 24, "CD"}}};
 }
 
 Entry random_entry(Prng& prng) {

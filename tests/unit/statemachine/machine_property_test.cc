@@ -179,9 +179,13 @@ TEST_P(RandomCommands, HaveNoEffectWhenRepeated) {
             ASSERT_EQ(again.outcome, Outcome(RequestTooOld{}));
             continue;
         }
-        ASSERT_TRUE(again.repeated);
-        ASSERT_EQ(again.outcome, first.outcome);
-        ASSERT_EQ(again.revision, first.revision);
+        if (before.level >= request_window_level) {
+            ASSERT_EQ(again.outcome, Outcome(RequestTooOld{}));
+        } else {
+            ASSERT_TRUE(again.repeated);
+            ASSERT_EQ(again.outcome, first.outcome);
+            ASSERT_EQ(again.revision, first.revision);
+        }
         ASSERT_TRUE(again.events.empty());
         // Only what has expired may go meanwhile.
         for (const Row& row : again.changed) {

@@ -356,6 +356,11 @@ TEST(StateHash, DependsOnEverythingThatBelongsToNoRow) {
         [](Globals& g) {
             g.member_keys = {{1, "A", true}};
         },
+        [](Globals& g) { g.request_windows.emplace_back(); },
+        [](Globals& g) { g.request_windows.push_back({.member = 1}); },
+        [](Globals& g) { g.request_windows.push_back({.boot = 1}); },
+        [](Globals& g) { g.request_windows.push_back({.highest = 1}); },
+        [](Globals& g) { g.request_windows.push_back({.executed = "x"}); },
         [](Globals& g) { g.longest_leases.current = 1; },
         [](Globals& g) { g.longest_leases.previous = 1; },
         [](Globals& g) { g.longest_leases.period_began = 1; },

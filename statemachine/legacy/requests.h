@@ -5,6 +5,7 @@
 #include <map>
 #include <vector>
 
+#include "statemachine/deduplication/request_windows.h"
 #include "statemachine/limits.h"
 #include "statemachine/step.h"
 
@@ -15,6 +16,8 @@ namespace gavel::statemachine {
 //
 // A number has its place, number modulo W, and a newer one takes the place of an older. So a new
 // boot has nothing to clear: records of older boots are not looked at, and go as places are taken.
+//
+// RequestWindows replaces it at level 9.
 class Requests {
 public:
     explicit Requests(const Limits& limits);
@@ -32,6 +35,9 @@ public:
             it = is_gone(it->first) ? forget(step, it) : std::next(it);
         }
     }
+
+    // Erases all rows, and records their requests in `windows`.
+    void move_to(Step& step, RequestWindows& windows);
 
     void load(Ptr<RequestRecord> record, RowMeasure measure);
     void append_rows(std::vector<Row>& rows) const;

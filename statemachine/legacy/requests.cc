@@ -1,4 +1,4 @@
-#include "statemachine/deduplication/requests.h"
+#include "statemachine/legacy/requests.h"
 
 #include <algorithm>
 #include <utility>
@@ -51,6 +51,15 @@ Requests::Windows::iterator Requests::forget(Step& step, Windows::iterator gone)
         if (place.record) step.rows.erase(request_row(place.record->request, size_), place.measure);
     }
     return windows_.erase(gone);
+}
+
+void Requests::move_to(Step& step, RequestWindows& windows) {
+    while (!windows_.empty()) {
+        for (const Place& place : windows_.begin()->second.places) {
+            if (place.record) windows.admit(place.record->request);
+        }
+        forget(step, windows_.begin());
+    }
 }
 
 void Requests::load(Ptr<RequestRecord> record, RowMeasure measure) {
