@@ -102,6 +102,11 @@ std::optional<Unfit> check_prefix_in_path(std::string_view prefix) {
     return prefix.empty() ? Unfit{"must not be empty"} : check_key_prefix(prefix);
 }
 
+std::optional<Unfit> check_no_wildcard(std::string_view prefix) {
+    if (!prefix.ends_with('*')) return std::nullopt;
+    return Unfit{R"(wildcards are not supported; "app/" covers everything under app)"};
+}
+
 Result<std::string, Unfit> decode_name(std::string_view encoded, NameCheck check) {
     auto name = percent_decode(encoded);
     if (!name) return Unfit{"contains a '%' that is not followed by two hexadecimal digits"};

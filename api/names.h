@@ -23,6 +23,8 @@ std::optional<Unfit> check_key_prefix(std::string_view prefix);
 std::optional<Unfit> check_lock_prefix(std::string_view prefix);
 // In a path, the prefix must not be empty.
 std::optional<Unfit> check_prefix_in_path(std::string_view prefix);
+// A quota or a schema for `app/*` would apply only to names with that asterisk.
+std::optional<Unfit> check_no_wildcard(std::string_view prefix);
 // This accepts a key name, or a tree of keys, which is a key name and a slash.
 std::optional<Unfit> check_key_or_tree(std::string_view name);
 // The Consul API can store a key whose name has any segments.

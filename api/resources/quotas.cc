@@ -2,6 +2,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
@@ -124,6 +125,8 @@ void list_quotas(const CallPtr& call) {
 
 void set_quota(const CallPtr& call) {
     static_assert(fields_of<statemachine::SetQuota> == 3);
+    if (const auto invalid = check_no_wildcard(call->name))
+        return respond(call, {ProblemCode::bad_name, "prefix: " + invalid->why});
     const auto changes = parse_bounds(*call);
     if (!changes) return respond(call, changes.error());
     query(

@@ -7,6 +7,7 @@
 #include "api/access/authorisation.h"
 #include "api/durations.h"
 #include "api/json/schema_book.h"
+#include "api/names.h"
 #include "api/resources/resources.h"
 #include "api/write/deduplication.h"
 #include "api/write/validation.h"
@@ -220,6 +221,8 @@ void set_schema(const CallPtr& call) {
     const bool only_checks = request.flag("check");
     const bool force = request.permission("force");
     if (request.problem()) return respond(call, *request.problem());
+    if (const auto invalid = check_no_wildcard(call->name))
+        return respond(call, {ProblemCode::bad_name, "prefix: " + invalid->why});
     if (call->request.body.size() > statemachine::schema_bytes_max) {
         return respond(call, {ProblemCode::body_too_large, "a schema must not exceed 64 KiB"});
     }

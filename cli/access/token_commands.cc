@@ -43,6 +43,12 @@ public:
     // An empty path, or "-", selects standard output.
     TokenOutput(std::string path, Readers readers) : path_(std::move(path)) {
         if (path_.empty() || path_ == "-") return;
+        std::error_code absent;
+        if (std::filesystem::file_size(path_, absent) > 0 && !absent &&
+            !read_access_token_file(path_)) {
+            throw CommandFailure("did not replace " + path_ +
+                                 ", which is not a readable token file; choose another --file");
+        }
         AtomicFile& file = file_.emplace(path_);
         if (readers == Readers::unchanged) file.keep_permissions();
     }
@@ -143,6 +149,12 @@ nlohmann::json request_token(const Context& context, const Call& call) {
 void create_and_print_token(const Context& context, const std::string& target,
                             const nlohmann::json& body, const std::string& path) {
     check_utf8(body);
+    std::error_code absent;
+    const std::string& own = context.endpoints.front().credentials->token().path();
+    if (std::filesystem::equivalent(path, own, absent)) {
+        throw CommandFailure("did not replace " + path +
+                             ", which has your own access token; choose another --file");
+    }
     TokenOutput output(path, TokenOutput::Readers::owner);
     const Call call = write_call("POST", target, body.dump());
     output.deliver(context, request_token(context, call));

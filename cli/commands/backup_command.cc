@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "base/hex.h"
+#include "base/text_format.h"
 #include "cli/arguments/help.h"
 #include "cli/client/client.h"
 #include "cli/commands.h"
@@ -118,14 +119,28 @@ private:
             throw CommandFailure("cannot write to standard output");
     }
 
+    // A refusal would stop a scheduled backup for good after an intended deletion.
+    void set_aside(const BackupSummary& old) const {
+        std::error_code error;
+        const auto file = std::filesystem::canonical(options_.file, error);
+        const std::string kept = file.string() + ".revision-" + std::to_string(old.revision);
+        if (!error) std::filesystem::rename(file, kept, error);
+        if (error) throw CommandFailure("cannot keep " + options_.file + ": " + error.message());
+        context_.say("kept the previous backup as " + kept + ": it has " +
+                     count_text(old.keys, "key") + ", and the new one only " +
+                     std::to_string(summary().keys));
+    }
+
     // Gives the new file its name, unless that would destroy something that it does not replace.
     void store(AtomicFile& file) {
         std::error_code absent;
         const bool has_content = std::filesystem::file_size(options_.file, absent) > 0 && !absent;
         if (has_content && !options_.replaces) {
-            if (const auto reason = why_not_superseded(summarise_backup(options_.file), summary()))
+            const auto old = summarise_backup(options_.file);
+            if (const auto reason = why_not_superseded(old, summary()))
                 throw CommandFailure("did not replace " + options_.file + ": " + *reason +
                                      "; move it away, or add --replace");
+            if (old->precedes_a_loss(summary().keys)) set_aside(*old);
         }
         file.finish();
         // The backup is good in any case. A member without this route counts the download instead.

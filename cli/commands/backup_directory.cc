@@ -15,9 +15,10 @@
 namespace gavel::cli {
 namespace {
 
-// The CLI does not link the state machine or the codec. Both numbers are part of frozen formats:
-// Table::keys, and the field of Globals::founded_at in proto/state_fields.h.
+// The CLI does not link the state machine or the codec. These numbers are part of frozen formats:
+// Table::keys, and the fields KeyValue::session and Globals::founded_at in proto/state_fields.h.
 constexpr char keys_table = 4;
+constexpr protozero::pbf_tag_type session_field = 9;
 constexpr protozero::pbf_tag_type founded_at_field = 15;
 
 void skip_bytes(std::string_view& from, std::uint64_t count) {
@@ -34,27 +35,38 @@ void scan_header(std::string_view lines, BackupSummary& summary) {
     }
 }
 
+std::uint64_t number_field(std::string_view message, protozero::pbf_tag_type field) {
+    try {
+        protozero::pbf_reader fields(message.data(), message.size());
+        return fields.next(field, protozero::pbf_wire_type::varint) ? fields.get_uint64() : 0;
+    } catch (const protozero::exception&) {
+        return 0;
+    }
+}
+
+std::string_view take_part_of_row(std::string_view& rows) {
+    std::uint32_t length = 0;
+    const std::string_view part = take_u32(rows, length) ? rows.substr(0, length) : "";
+    rows.remove_prefix(part.size());
+    return part;
+}
+
 // A row is its table, then its key and its value, each with a length.
-std::uint64_t count_key_rows(std::string_view rows) {
+std::uint64_t count_permanent_keys(std::string_view rows) {
     std::uint64_t keys = 0;
     while (!rows.empty()) {
-        if (rows.front() == keys_table) ++keys;
+        const bool is_key = rows.front() == keys_table;
         rows.remove_prefix(1);
-        std::uint32_t length = 0;
-        for (int part = 0; part < 2 && take_u32(rows, length); ++part) skip_bytes(rows, length);
+        take_part_of_row(rows);
+        const std::string_view value = take_part_of_row(rows);
+        if (is_key && number_field(value, session_field) == 0) ++keys;
     }
     return keys;
 }
 
 std::uint64_t founding_time_in(std::string_view globals) {
     skip_bytes(globals, sizeof(std::uint64_t));  // The frame begins with the state's hash.
-    try {
-        protozero::pbf_reader fields(globals.data(), globals.size());
-        return fields.next(founded_at_field, protozero::pbf_wire_type::varint) ? fields.get_uint64()
-                                                                               : 0;
-    } catch (const protozero::exception&) {
-        return 0;
-    }
+    return number_field(globals, founded_at_field);
 }
 
 using std::chrono::sys_seconds;
@@ -66,7 +78,7 @@ constexpr const char* name_format = "gavel-%E4Y%m%dT%H%M%SZ.backup";
 bool BackupScanner::feed(std::string_view piece) {
     return frames_.feed(piece, [this](char kind, std::string_view content) {
         if (kind == Frame::header) scan_header(content, summary_);
-        if (kind == Frame::rows) summary_.keys += count_key_rows(content);
+        if (kind == Frame::rows) summary_.keys += count_permanent_keys(content);
         if (kind == Frame::globals) summary_.founded_at = founding_time_in(content);
         return kind == Frame::header || kind == Frame::rows || kind == Frame::globals;
     });
@@ -132,7 +144,7 @@ std::vector<std::string> BackupDirectory::prune(std::uint64_t keep, const Backup
             continue;
         }
         if (++kept > keep) {
-            if (old->keys <= 2 * most_keys) {
+            if (!old->precedes_a_loss(most_keys)) {
                 std::error_code error;
                 std::filesystem::remove(file, error);
                 if (error) throw CommandFailure("cannot remove " + file + ": " + error.message());

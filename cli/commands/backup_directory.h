@@ -21,7 +21,10 @@ struct BackupSummary {
     std::string cluster_id{};
     std::uint64_t founded_at{};
     std::uint64_t revision{};
-    std::uint64_t keys{};
+    std::uint64_t keys{};  // This excludes ephemeral keys, which a restore discards.
+
+    // Returns whether most keys were deleted before a later backup with so many.
+    bool precedes_a_loss(std::uint64_t later_keys) const { return keys > 2 * later_keys; }
 };
 
 // Verifies the frames of a backup of any format level, and summarises it. Only `gaveld recover`

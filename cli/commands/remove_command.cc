@@ -34,8 +34,9 @@ std::string tree_list_target(const std::string& name) {
                          {hint_if_tree_was_meant(context, failure, options.key)});
 }
 
-// Prints the keys that the caller may read, and returns how many they are.
-std::size_t print_doomed(const Context& context, const RemoveOptions& options) {
+// Prints the keys that the caller may read, and returns how many they are. A removal in batches
+// needs that list.
+std::size_t print_doomed(const Context& context, const RemoveOptions& options, bool in_batches) {
     ListPrinter printer(context, {column("KEY", "key")}, "key");
     std::size_t count = 0;
     const auto add = [&](const nlohmann::json& items) {
@@ -48,7 +49,7 @@ std::size_t print_doomed(const Context& context, const RemoveOptions& options) {
     if (options.recursive) {
         const auto failure =
             fetch_pages(context.client(), tree_list_target(options.key), "items", add);
-        if (failure && failure->code != "forbidden") throw CommandFailure(*failure);
+        if (failure && (in_batches || failure->code != "forbidden")) throw CommandFailure(*failure);
     }
     printer.finish();
     return count;
@@ -61,7 +62,7 @@ void preview_removal(const Context& context, const RemoveOptions& options, Call 
     const auto verdict = call_json(context.client(), call);
     if (!verdict && verdict.error().code != "too-much-at-once")
         fail_to_remove(context, verdict.error(), options);
-    const std::size_t listed = print_doomed(context, options);
+    const std::size_t listed = print_doomed(context, options, !verdict);
     const std::size_t count = verdict ? verdict->value("deleted", std::size_t{1}) : listed;
     context.say("dry run: would remove " + count_text(count, "key") +
                 (verdict ? "" : " in batches"));

@@ -189,6 +189,28 @@ def test_blanks_around_the_name_of_a_rule_are_dropped(run: Run) -> None:
         assert 'quotes' in cluster.gavel('sudo policy set readers --config "app/"=read', 2)
 
 
+def test_a_new_token_replaces_neither_a_foreign_file_nor_the_callers_own_token(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.deny_by_default()
+        cluster.enrol('app', ALL_KEYS)
+        cluster.gavel('sudo policy set operators --operator')
+        cluster.gavel('sudo identity set boss --policy operators')
+        cluster.gavel('sudo token create boss --file own')
+        (cluster.folder / 'notes').write_text('not a token')
+        tokens = cluster.root.call('GET', 'access/tokens')['tokens']
+
+        for line in ('token create app --file own', 'member invite n2 --file ./own',
+                     'token create app --file notes', 'token rotate --file notes'):
+            file = cluster.folder / line.split()[-1]
+            before = file.read_bytes()
+            assert 'did not replace' in cluster.gavel(f'--token-file own {line}', 125), line
+            assert file.read_bytes() == before
+
+        assert len(cluster.root.call('GET', 'access/tokens')['tokens']) == len(tokens)
+        for _ in range(2):
+            cluster.gavel('--token-file own token create app --file app')
+
+
 def test_a_token_is_rotated_in_its_file_which_keeps_its_permissions(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.deny_by_default()

@@ -54,6 +54,25 @@ def test_a_prefix_that_can_never_match_is_refused(cluster: AccessCluster, prefix
         assert 'bad-' in cluster.gavel(f'{line} {prefix}', 125), line
 
 
+def test_a_quota_or_a_schema_with_a_wildcard_is_refused(cluster: AccessCluster) -> None:
+    assert refusal(cluster, 'PUT', '/v1/quotas/app/*', {'keys': 1}) == (400, 'bad-name')
+    for query in '', '?check=true', '?force=true':
+        assert refusal(cluster, 'PUT', f'/v1/schemas/app/*{query}', {'type': 'integer'}) == (400, 'bad-name')
+
+
+def test_a_dry_run_of_a_removal_in_batches_needs_the_list_as_the_real_run_does(
+        cluster: AccessCluster) -> None:
+    for batch in range(17):  # Each of these names counts as five keys.
+        puts = [{'put': {'key': f'big/{batch}/{each:0>1900}', 'value': 'v'}} for each in range(128)]
+        cluster.root.call('POST', '/v1/transactions', {'then': puts})
+    cluster.deny_by_default()
+    writer = cluster.enrol('writer', {'config': 'big/', 'allow': ['write']})
+    (cluster.folder / 'token').write_text(writer.token)
+
+    for mode in '--dry-run', '':
+        assert 'forbidden' in cluster.gavel(f'--token-file token rm -r big/ {mode}', 125), mode
+
+
 def test_only_an_explicit_option_selects_the_whole_cluster(cluster: AccessCluster) -> None:
     first = put(cluster, 'a', [1])
     put(cluster, 'b', [1])

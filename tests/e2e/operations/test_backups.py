@@ -73,6 +73,8 @@ def test_pruning_spares_the_last_backup_before_a_loss(run: Run, loss: str) -> No
         cluster.start()
         folder = backup_folder(cluster)
         cluster.write('precious', 1)
+        session = cluster.members[0].ask('POST', '/v1/sessions', b'{"ttl":"10m"}').json()['id']
+        assert gavel(cluster, 'put', 'ephemeral', 'v', f'--session={session}').code == 0
         shelve(cluster, folder, 1, keep=2)
         if loss == 'bootstrap':
             bootstrap_again(cluster)
@@ -86,6 +88,22 @@ def test_pruning_spares_the_last_backup_before_a_loss(run: Run, loss: str) -> No
 
         assert names_in(folder) == {name_of(1), name_of(4), name_of(5)}
         assert name_of(1) in messages[-1]
+
+
+def test_a_file_is_kept_under_another_name_after_most_keys_were_deleted(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        folder = backup_folder(cluster)
+        cluster.write('precious', 1)
+        assert gavel(cluster, 'backup', str(folder / 'gavel.backup')).code == 0
+        before = (folder / 'gavel.backup').read_bytes()
+        assert gavel(cluster, 'rm', 'precious').code == 0
+
+        first, second = (gavel(cluster, 'backup', str(folder / 'gavel.backup')) for _ in range(2))
+
+        kept, = names_in(folder) - {'gavel.backup'}
+        assert (first.code, second.code) == (0, 0) and kept in first.err and not second.err
+        assert (folder / kept).read_bytes() == before != (folder / 'gavel.backup').read_bytes()
 
 
 def test_a_file_is_replaced_unasked_only_by_a_later_backup_of_its_history(run: Run) -> None:
