@@ -14,8 +14,10 @@ export class Gavel {
      * A loss aborts `lock.signal`, and ends the process if the block does not end in time: see `onLost`.
      * Locks are not reentrant: acquiring one within its own block, or under its `gavel lock`, fails with `deadlock`,
      * unless it is shared or a semaphore and can be granted at once.
-     * If this process is killed by a signal, its subprocesses run on without the lock; run the program under
-     * `gavel lock` to prevent that.
+     * If the block throws, `lock.signal` is aborted before the release. On Linux, the subprocesses that the signal or
+     * a timeout has ended are then killed with their descendants, unless the options include another `onLost`.
+     * A SIGTERM or SIGHUP for which the program has no listener likewise kills the block's subprocesses first. After
+     * any other fatal signal, they run on without the lock; run the program under `gavel lock` to prevent that.
      */
     lock<T>(names: string | readonly string[], block: Block<T>): Promise<T>;
     lock<T>(names: string | readonly string[], options: LockOptions, block: Block<T>): Promise<T>;
@@ -81,7 +83,10 @@ export interface Lock {
     readonly session: Session;
     /** Whether the lock has been lost. A lost lock stays lost. */
     readonly lost: boolean;
-    /** This signal is aborted with a LockLost when the lock is lost. If it was asked to stop, the message says by whom and why. */
+    /**
+     * This signal is aborted with a LockLost when the lock is lost. If it was asked to stop, the message says by whom and why.
+     * It is aborted with an AbortError when the lock's block throws, which is not a loss.
+     */
     readonly signal: AbortSignal;
     /**
      * Throws LockLost unless the lock is certainly still held. It sends no request, so it is cheap.

@@ -187,6 +187,7 @@ export class Client extends Config {
             if (kindOf(returned).endsWith('Generator')) throw generatorError('a block');
             result = await returned;
         } catch (error) {
+            lock.loss.abortWork(error);
             await lock.release();
             // Node's own functions wrap the reason of a signal.
             const isLoss = error instanceof Error && error.name === 'AbortError' && lock.signal.aborted

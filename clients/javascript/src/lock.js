@@ -33,8 +33,8 @@ export class Lock {
         const list = names.join(', ');
         this.loss = new LossMonitor(context, session, {names, token, subject: `the lock ${list}`}, options,
                                     (why) => new LockLost('lock-lost', `${list}: ${session.lease.describe(why)}`));
-        this.signal = this.loss.signal;
-        if (!options.onLost) this.signal.addEventListener('abort', () => context.warn(this.signal.reason.message));
+        this.signal = this.loss.workSignal;
+        if (!options.onLost) this.loss.signal.addEventListener('abort', () => context.warn(this.loss.signal.reason.message));
         session.adopt(this);
     }
 
@@ -111,6 +111,6 @@ export class Lock {
         if (this.#hasOwnSession || session.isCloseDeferred) await session.close();
         session.forget(names);
         if (!wasHeld) this.loss.record(REVOKED);
-        return wasHeld && !this.signal.aborted;
+        return wasHeld && !this.loss.signal.aborted;
     }
 }

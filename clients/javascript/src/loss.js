@@ -13,7 +13,7 @@ import {afterUnref} from './waiting.js';
 /** @import {Timer} from './waiting.js' */
 
 export class LossMonitor {
-    /** @type {Set<Child>} The block of the lock has started these, and they still run. */
+    /** @type {Set<Child>} The block of the lock has started these, and they still run or may have left orphans. */
     children = new Set();
     #platform;
     #warn;
@@ -25,6 +25,7 @@ export class LossMonitor {
     #endsAt;
     #why = new Int32Array(memory(4));  // The keeper also writes this.
     #loss = new AbortController();
+    #work = new AbortController();  // A loss aborts this, and so does a block that throws.
     #isEnded = false;
     /** @type {Timer | undefined} */
     #exit;
@@ -39,6 +40,7 @@ export class LossMonitor {
      */
     constructor({platform, warn}, session, hold, {onLost, holdAtMost}, errorOf) {
         this.signal = this.#loss.signal;
+        this.workSignal = this.#work.signal;
         this.#platform = platform;
         this.#warn = warn;
         this.#session = session;
@@ -92,6 +94,19 @@ export class LossMonitor {
             queueMicrotask(() => inOrder(this.#warn, 'onLost', onLost)(this.signal.reason));
         }
         this.#loss.abort(this.#error());
+        this.#work.abort(this.signal.reason);
+    }
+
+    /**
+     * Stops the remaining work of a block that has thrown. Children without the signal are spared, because a library
+     * may have started them for the whole program.
+     * @param {unknown} cause
+     */
+    abortWork(cause) {
+        if (this.workSignal.aborted) return;
+        const kill = this.mayExit() ? this.#platform.recordDescendants?.(this.children, true) : undefined;
+        this.#work.abort(Object.assign(new Error(`the block of ${this.#subject} has failed`, {cause}), {name: 'AbortError'}));
+        kill?.();
     }
 
     /** Keeps the first reason, for the error of check(). @param {number} why */
@@ -104,6 +119,7 @@ export class LossMonitor {
         this.#isEnded = true;
         clearTimeout(this.#exit);
         this.#killSubprocesses?.();
+        if (this.children.size > 0) this.#platform.updateSignalListeners?.();
     }
 
     #error() {

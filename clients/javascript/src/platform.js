@@ -64,7 +64,10 @@
  * @typedef {{run<T>(locks: Lock[], block: () => T): T, getStore(): Lock[] | undefined, disable(): void}} Enclosing
  */
 
-/** @typedef {{pid?: number}} Child This is a subprocess. */
+/**
+ * A Child is a subprocess. `running` is unset when it has exited, and `pipes` names its standard streams.
+ * @typedef {{running?: {pid?: number, killed: boolean}, pipes: string[]}} Child
+ */
 
 /**
  * @typedef {object} OfMainThread
@@ -74,7 +77,9 @@
  * @property {() => Promise<KeeperChannel>} channel
  * @property {(message: string) => void} [exit] It ends the process from its main thread.
  * @property {Enclosing} enclosing
- * @property {(children: Set<Child>) => () => void} [recordDescendants] It returns a function that kills them all.
+ * @property {(children: Set<Child>, sparesUnsignalled?: boolean) => () => void} [recordDescendants]
+ *           It returns a function that kills them.
+ * @property {() => void} [updateSignalListeners] It is called when a block that has subprocesses ends.
  * @property {(path: string, prefix: string, warn: (message: string) => void, closed: AbortSignal) => CacheStore} [cacheFile]
  * @property {(members: Members, target: string, before: () => void) => () => void} [postOnUnload]
  *           It returns a function that cancels the request.

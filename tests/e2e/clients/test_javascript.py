@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import select
 import shutil
 import signal
 import socket
@@ -188,6 +189,61 @@ def test_a_loss_kills_the_orphans_of_a_block_but_no_unrelated_child(run: Run, re
                 {rest}
             }}).catch((error) => unrelated.stdin.end(error.name));''')
         assert (ran.returncode, ran.stdout) == (code, '' if code else 'LockLost'), ran
+
+
+# The shell's child ignores SIGTERM and outlasts the wait of its test.
+START_SHELL = '''
+    const {spawn} = await import('node:child_process'), {once} = await import('node:events');
+    async function startShell(options) {
+        const script = 'sh -c \\'trap "" TERM; echo $$; exec sleep 20\\'; true';
+        const shell = spawn('sh', ['-c', script], options).on('error', () => {});
+        return [shell, Number(await once(shell.stdout, 'data'))];
+    }'''
+
+
+def await_exit(pid: str) -> None:
+    with contextlib.suppress(ProcessLookupError), open(os.pidfd_open(int(pid))) as process:
+        if not select.select([process], [], [], 10)[0]:
+            signal.pidfd_send_signal(process.fileno(), signal.SIGKILL)
+            pytest.fail(f'process {pid} has outlived its lock')
+
+
+def test_a_block_that_throws_kills_the_trees_of_its_signalled_children_but_no_other_child(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, START_SHELL + '''
+            let held, spared;
+            await gavel.lock('a', async (lock) => {
+                held = lock;
+                spared = spawn('cat', {stdio: ['pipe', 'inherit', 'inherit']});
+                const [, aborted] = await startShell({signal: lock.signal, stdio: ['ignore', 'pipe']});
+                const [shell, orphan] = await startShell();
+                shell.kill();  // The option timeout does this.
+                await once(shell, 'exit');
+                console.log(aborted, orphan);
+                throw new RangeError();
+            }).catch(async ({name}) => spared.stdin.end(
+                `${name} ${held.signal.aborted} ${held.lost} ${await held.release()}`));
+            await once(spared, 'exit');
+            process.exit(process.listenerCount('SIGTERM'));''')
+        aborted, orphan, *outcome = ran.stdout.split()
+        await_exit(aborted)
+        await_exit(orphan)
+        assert (ran.returncode, ran.stderr, outcome) == (0, '', ['RangeError', 'true', 'false', 'true']), ran
+
+
+def test_a_signal_without_a_listener_kills_the_subprocesses_of_a_block_and_then_the_program(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, START_SHELL + '''
+            await gavel.lock('a', async () => {
+                const [, pid] = await startShell(), handled = once(process, 'SIGHUP');
+                process.kill(process.pid, 'SIGHUP');
+                await handled;
+                console.log(pid);
+                process.kill(process.pid, 'SIGTERM');
+                await new Promise(() => {});
+            });''')
+        assert ran.returncode == -signal.SIGTERM, ran
+        await_exit(ran.stdout)
 
 
 def test_a_closed_session_keeps_its_locks_until_its_blocks_have_ended(run: Run) -> None:

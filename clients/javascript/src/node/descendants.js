@@ -2,9 +2,10 @@
 // Linux shows the tree of processes in /proc.
 
 import {channel} from 'node:diagnostics_channel';
-import {readFileSync, readdirSync} from 'node:fs';
+import {readFileSync, readdirSync, readlinkSync} from 'node:fs';
 
 /** @import {ChildProcess} from 'node:child_process' */
+/** @import {LossMonitor} from '../loss.js' */
 /** @import {Child, Enclosing} from '../platform.js' */
 
 const MOST_SCANS = 10;
@@ -13,35 +14,98 @@ const MOST_SCANS = 10;
 const creations = channel('child_process');
 /** @type {Set<() => void>} These kill the subprocesses of the blocks that have lost their locks and still run. */
 const pendingKills = new Set();
+/** @type {Set<LossMonitor>} The blocks of these have running subprocesses, which must not outlive the program. */
+const guarded = new Set();
 
 /** Adds each new child to the blocks that start it. @param {Enclosing} enclosing */
 export function trackChildren(enclosing) {
     creations.subscribe((message) => {
-        const child = /** @type {{process: ChildProcess}} */ (message).process;
-        for (const {loss: {children}} of enclosing.getStore() ?? []) {
-            children.add(child);
-            for (const event of ['exit', 'close']) child.once(event, () => children.delete(child));
+        const losses = enclosing.getStore()?.map(({loss}) => loss).filter((loss) => loss.mayExit()) ?? [];
+        if (losses.length === 0 || process.platform !== 'linux') return;
+        const running = /** @type {{process: ChildProcess}} */ (message).process;
+        /** @type {Child} */
+        const child = {running, pipes: []};
+        for (const loss of losses) {
+            loss.children.add(child);
+            guarded.add(loss);
         }
+        updateSignalListeners();
+        // An inherited stream is shared with unrelated processes, and the child may have moved it to any descriptor.
+        running.once('spawn', () => child.pipes = running.stdio.every(Boolean) ? pipesOf(Number(running.pid)) : []);
+        const forget = () => {
+            child.running = undefined;
+            if (!running.killed || child.pipes.length === 0) losses.forEach(({children}) => children.delete(child));
+            // Node drops a pending signal with its last listener, so the event loop must first poll once more.
+            setImmediate(() => setImmediate(updateSignalListeners));
+        };
+        running.once('exit', forget).once('close', forget);
     });
     process.on('exit', () => pendingKills.forEach((kill) => kill()));
+}
+
+// A listener delays a signal while the event loop is blocked, so it exists only while it is needed.
+export function updateSignalListeners() {
+    for (const loss of guarded) {
+        if (!loss.mayExit() || !loss.children.values().some(({running}) => running)) guarded.delete(loss);
+    }
+    for (const signal of /** @type {const} */ (['SIGTERM', 'SIGHUP'])) {
+        if (guarded.size === 0) process.off(signal, onSignal);
+        // Other listeners must not see this one, because some end the process only if they are alone.
+        else if (!process.listeners(signal).includes(onSignal)) process.prependOnceListener(signal, onSignal);
+    }
+}
+
+/** @param {NodeJS.Signals} signal */
+function onSignal(signal) {
+    if (process.listenerCount(signal) > 0) {
+        setImmediate(updateSignalListeners);
+        return;
+    }
+    pendingKills.forEach((kill) => kill());
+    killTrees(rootsOf([...guarded].flatMap(({children}) => [...children])));
+    process.kill(process.pid, signal);
 }
 
 /**
  * Returns a function that kills the children and their descendants. An aborted signal ends only a child itself, so the
  * descendants are recorded now, while they can still be found.
- * @param {Set<Child>} children
+ * @param {Set<Child>} children @param {boolean} sparesUnsignalled It selects only children that Node has signalled.
  */
-export function recordDescendants(children) {
-    const pids = () => [...children].flatMap(({pid}) => pid ?? []);
+export function recordDescendants(children, sparesUnsignalled = false) {
     // The start time identifies a process, because its ID may be reused.
-    const recorded = [...treesOf(pids())].map((pid) => ({pid, started: statusOf(pid)?.started}));
+    const recorded = [...treesOf(pidsOf([...children]))].map(([pid, root]) => ({pid, root, started: statusOf(pid)?.started}));
     const kill = () => {
         if (!pendingKills.delete(kill)) return;
-        const remaining = recorded.filter(({pid, started}) => started && statusOf(pid)?.started === started);
-        killTrees([...pids(), ...remaining.map(({pid}) => pid)]);
+        const spared = [...children].filter(({running}) => sparesUnsignalled && running && !running.killed);
+        const sparedPids = pidsOf(spared);
+        const remaining = recorded.filter(({pid, root, started}) =>
+            !sparedPids.includes(root) && started && statusOf(pid)?.started === started);
+        killTrees([...rootsOf([...children.difference(new Set(spared))]), ...remaining.map(({pid}) => pid)]);
     };
     pendingKills.add(kill);
     return kill;
+}
+
+/** @param {Child[]} children */
+function pidsOf(children) {
+    return children.flatMap(({running}) => running?.pid ?? []);
+}
+
+/**
+ * Returns the running children, and the orphans of those that Node has killed, as it does after a timeout. An orphan
+ * is recognised by the pipes that it has inherited.
+ * @param {Child[]} children
+ */
+function rootsOf(children) {
+    const pipes = new Set(children.flatMap((child) => child.running?.killed === false ? [] : child.pipes));
+    const orphans = pipes.size > 0 ? allPids().filter((pid) => pipesOf(pid).some((pipe) => pipes.has(pipe))) : [];
+    return [...pidsOf(children), ...orphans];
+}
+
+/** Node's pipes are socket pairs, and each end has a unique name. @param {number} pid */
+function pipesOf(pid) {
+    return [0, 1, 2].map((fd) => unlessFailed(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '')
+        .filter((name) => name.startsWith('socket:'));
 }
 
 export function killDescendants() {
@@ -54,22 +118,22 @@ export function killDescendants() {
  * @param {number[]} roots
  */
 function killTrees(roots) {
-    for (const pid of treesOf(roots, (each) => send(each, 'SIGSTOP'))) send(pid, 'SIGKILL');
+    for (const pid of treesOf(roots, (each) => send(each, 'SIGSTOP')).keys()) send(pid, 'SIGKILL');
 }
 
-/** Returns the roots and their descendants. @param {number[]} roots @param {(pid: number) => void} onFound */
+/** Maps the roots and their descendants to their roots. @param {number[]} roots @param {(pid: number) => void} onFound */
 function treesOf(roots, onFound = () => {}) {
-    const family = new Set(process.platform === 'linux' ? roots : []), outsiders = new Set();
+    const family = new Map(process.platform === 'linux' ? roots.map((pid) => [pid, pid]) : []), outsiders = new Set();
     family.forEach((pid) => onFound(pid));
     for (let scans = 0, known = 0; scans < MOST_SCANS && known < family.size; scans++) {
         known = family.size;
         const parents = parentsExcept((pid) => family.has(pid) || outsiders.has(pid));
         // The loop also visits the processes that it adds.
-        for (const member of family) {
+        for (const [member, root] of family) {
             for (const [pid, parent] of parents) {
                 if (parent !== member) continue;
                 onFound(pid);
-                family.add(pid);
+                family.set(pid, root);
             }
         }
         for (const pid of parents.keys()) outsiders.add(pid);
@@ -79,8 +143,11 @@ function treesOf(roots, onFound = () => {}) {
 
 /** @param {(pid: number) => boolean} isKnown */
 function parentsExcept(isKnown) {
-    const pids = unlessFailed(() => readdirSync('/proc'))?.map(Number).filter((pid) => pid && !isKnown(pid)) ?? [];
-    return new Map(pids.map((pid) => [pid, statusOf(pid)?.parent]));
+    return new Map(allPids().filter((pid) => !isKnown(pid)).map((pid) => [pid, statusOf(pid)?.parent]));
+}
+
+function allPids() {
+    return unlessFailed(() => readdirSync('/proc'))?.map(Number).filter(Boolean) ?? [];
 }
 
 /** @param {number} pid */
