@@ -7,6 +7,17 @@ import (
 	"testing"
 )
 
+func TestTheContextKeepsTheCauseOfTheCallers(t *testing.T) {
+	outer, cancel := context.WithCancelCause(background)
+	newMock(t).WithLock(outer, "deploy", func(ctx context.Context, _ *Lock) error {
+		cancel(ErrUnavailable)
+		if <-ctx.Done(); context.Cause(ctx) != ErrUnavailable {
+			t.Error(context.Cause(ctx))
+		}
+		return nil
+	})
+}
+
 func TestTheCauseOfTheContextIsErrLost(t *testing.T) {
 	m := newMock(t)
 	var cause error

@@ -136,9 +136,9 @@ type Work func(ctx context.Context, lock *Lock) error
 // another client, the process exits with ExitLockLost, unless the options include ContinueOnLoss.
 //
 // A cancelled exec.CommandContext kills only the command itself. On Linux, the descendants of every child process that
-// has exited since the loss are therefore killed before the lock is released, except with ContinueOnLoss. If this
-// process is killed by a signal, its subprocesses run on without the lock; run the program under `gavel lock` to
-// prevent that.
+// has exited since the loss, or since ctx was cancelled, are therefore killed before the lock is released, except with
+// ContinueOnLoss. If this process is killed by a signal, its subprocesses run on without the lock; run the program
+// under `gavel lock` to prevent that.
 //
 // It returns the error of work, or ErrLost if the lock was lost and work returned nil or the error of its context.
 func (c *Client) WithLock(ctx context.Context, name string, work Work, options ...LockOption) error {
@@ -190,9 +190,11 @@ func forWork(options []LockOption) []LockOption {
 }
 
 func runWithLock(outer context.Context, lock *Lock, work Work) (err error) {
-	ctx, cancel := lock.Context(outer)
+	parent, stopRecording := recordBeforeCancellation(outer, lock.hold)
+	ctx, cancel := lock.Context(parent)
 	defer func() {
 		isCancelledByLoss := errors.Is(err, context.Canceled) && outer.Err() == nil && ctx.Err() != nil
+		stopRecording()
 		cancel()
 		if loss := lock.Release(); loss != nil && (err == nil || err == ErrLost || isCancelledByLoss) {
 			err = loss
@@ -202,4 +204,44 @@ func runWithLock(outer context.Context, lock *Lock, work Work) (err error) {
 		return err
 	}
 	return work(ctx, lock)
+}
+
+// A delayedContext is its parent, except that it reports the cancellation only when done is closed.
+type delayedContext struct {
+	context.Context
+	done chan struct{}
+}
+
+func (c delayedContext) Done() <-chan struct{} { return c.done }
+
+func (c delayedContext) Err() error {
+	select {
+	case <-c.done:
+		return c.Context.Err()
+	default:
+		return nil
+	}
+}
+
+// recordBeforeCancellation returns a context that passes on the cancellation of outer after it has recorded the
+// descendants. Nothing is recorded after stop has returned.
+func recordBeforeCancellation(outer context.Context, l *hold) (_ context.Context, stop func()) {
+	if !l.exitsOnLoss || outer.Done() == nil || outer.Err() != nil {
+		return outer, func() {}
+	}
+	delayed, stopping := delayedContext{outer, make(chan struct{})}, make(chan struct{})
+	go func() {
+		select {
+		case <-outer.Done():
+			recordDescendants(l)
+			close(delayed.done)
+		case <-stopping:
+		}
+	}()
+	return delayed, func() {
+		select {
+		case <-delayed.done:
+		case stopping <- struct{}{}:
+		}
+	}
 }

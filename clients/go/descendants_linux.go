@@ -24,13 +24,13 @@ type process struct {
 // A family maps each child of this process to the descendants of that child.
 type family map[process][]process
 
-// records has the family of this process as it was at each loss, until that lock is released.
+// records has the family of this process as it was at each loss or cancellation, until that lock is released.
 var records = struct {
 	sync.Mutex
-	byHold   map[*hold]family
+	byHold   map[*hold][]family
 	latest   family
 	latestAt time.Time
-}{byHold: map[*hold]family{}}
+}{byHold: map[*hold][]family{}}
 
 // recordDescendants must precede the cancellation of the work. The cancellation of a command kills only that
 // process, and its children are then no longer descendants of this one.
@@ -45,16 +45,16 @@ func recordDescendants(l *hold) {
 		}
 		records.latestAt = time.Now()
 	}
-	records.byHold[l] = records.latest
+	records.byHold[l] = append(records.byHold[l], records.latest)
 }
 
-// killOrphans kills the descendants of those children that have exited since the loss. The other children may belong
-// to unrelated work.
+// killOrphans kills the descendants of those children that have exited since they were recorded. The other children
+// may belong to unrelated work.
 func killOrphans(l *hold) {
 	records.Lock()
 	recorded := records.byHold[l]
 	records.Unlock()
-	killTrees(recorded.orphans())
+	killTrees(orphansOf(recorded))
 	records.Lock()
 	defer records.Unlock()
 	delete(records.byHold, l)
@@ -66,9 +66,16 @@ func killDescendants() {
 	defer records.Unlock()
 	roots := []int{os.Getpid()}
 	for _, recorded := range records.byHold {
-		roots = append(roots, recorded.orphans()...)
+		roots = append(roots, orphansOf(recorded)...)
 	}
 	killTrees(roots)
+}
+
+func orphansOf(families []family) (pids []int) {
+	for _, each := range families {
+		pids = append(pids, each.orphans()...)
+	}
+	return pids
 }
 
 func (f family) orphans() (pids []int) {
