@@ -109,6 +109,11 @@ export class LossMonitor {
         kill?.();
     }
 
+    /** Returns whether abortWork() has aborted the signal with this reason. @param {unknown} reason */
+    isAbortOfFailure(reason) {
+        return this.workSignal.aborted && reason === this.workSignal.reason && reason !== this.signal.reason;
+    }
+
     /** Keeps the first reason, for the error of check(). @param {number} why */
     record(why) {
         Atomics.compareExchange(this.#why, 0, 0, why);
@@ -119,7 +124,7 @@ export class LossMonitor {
         this.#isEnded = true;
         clearTimeout(this.#exit);
         this.#killSubprocesses?.();
-        if (this.children.size > 0) this.#platform.updateSignalListeners?.();
+        if (this.children.size > 0) this.#platform.releaseSignalListeners?.();
     }
 
     #error() {

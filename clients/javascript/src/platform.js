@@ -79,7 +79,7 @@
  * @property {Enclosing} enclosing
  * @property {(children: Set<Child>, sparesUnsignalled?: boolean) => () => void} [recordDescendants]
  *           It returns a function that kills them.
- * @property {() => void} [updateSignalListeners] It is called when a block that has subprocesses ends.
+ * @property {() => void} [releaseSignalListeners] It is called when a block that has subprocesses ends.
  * @property {(path: string, prefix: string, warn: (message: string) => void, closed: AbortSignal) => CacheStore} [cacheFile]
  * @property {(members: Members, target: string, before: () => void) => () => void} [postOnUnload]
  *           It returns a function that cancels the request.

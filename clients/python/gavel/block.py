@@ -119,7 +119,7 @@ class Block:
             self._has_failed = must_stop or (error is not None and self._offshoots.is_guarded())
             self._is_interrupted = self._has_failed and isinstance(error, KeyboardInterrupt | SystemExit)
             if must_stop or self._is_told or self._is_interrupted:
-                self._offshoots.kill_processes()
+                self._offshoots.stop_processes()
             if must_stop or self._is_told:
                 self._offshoots.cancel_tasks()
             if must_stop:
@@ -144,7 +144,7 @@ class Block:
             while self._keeps_lock():
                 time.sleep(RETRY)
             if self.hold.loss.why or self._is_interrupted:
-                self._offshoots.kill_processes()
+                self._offshoots.stop_processes()
             if self._has_failed:
                 self._offshoots.kill_orphans()
             self._offshoots.close()

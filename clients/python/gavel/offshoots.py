@@ -11,8 +11,10 @@ import functools
 import os
 import threading
 import time
+import weakref
 from collections.abc import Callable
 from concurrent.futures import Future, ProcessPoolExecutor, ThreadPoolExecutor
+from multiprocessing.pool import Pool
 from multiprocessing.process import BaseProcess
 from pathlib import Path
 from subprocess import Popen
@@ -47,6 +49,7 @@ class Offshoots:
         self._tasks: set[asyncio.Task[Any]] = set()
         self._threads: dict[int, threading.Thread] = {}
         self._starts: dict[int, float | None] = {}  # The start time tells a process from a later one.
+        self._pools = weakref.WeakSet[Pool]()
         self._pool_workers: set[int] = set()  # These also serve the jobs of later callers.
         self._id, self._has_marked = os.urandom(8).hex(), False  # Each marker starts with the ID.
         self._markers: dict[str, int] = {}  # These have the pids of running children, or 0 during the start.
@@ -89,6 +92,14 @@ class Offshoots:
                 children = map(int, Path(f'/proc/self/task/{thread}/children').read_text().split())
                 roots |= {pid for pid in children if (start_of(pid) or 0) >= since}
         self._starts.update({pid: start_of(pid) for pid in with_descendants(roots - self._pool_workers)})
+
+    def stop_processes(self) -> None:
+        """A Pool whose workers are killed replaces them, and then blocks the exit of the program."""
+        if pools := list(self._pools):
+            self.find_processes()
+        for pool in pools:
+            pool.terminate()
+        self.kill_processes()
 
     def kill_processes(self) -> None:
         kill_trees(self._running_processes())
@@ -146,6 +157,9 @@ class Offshoots:
         self._jobs.add(job)
         job.add_done_callback(self._jobs.discard)
 
+    def _add_pool(self, pool: Pool, _: None) -> None:
+        self._pools.add(pool)
+
     def _add_task(self, _: object, task: asyncio.Task[Any]) -> None:
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
@@ -164,8 +178,11 @@ class Offshoots:
         """Prepares the environment of a new child, and returns its marker."""
         self._has_marked = True
         marker = f'{self._id}.{os.urandom(8).hex()}'
-        for name, item in (('GAVEL_BLOCKS', marker), ('GAVEL_ENCLOSING_SESSIONS', self._hold.lease.id)):
-            environment[name] = ','.join(filter(None, [environment.get(name), item]))
+        # A shared session also holds the locks of other blocks, for which the child may wait.
+        session = self._hold.lease.id if self._hold.lease.is_of_one_lock else None
+        for name, item in (('GAVEL_BLOCKS', marker), ('GAVEL_ENCLOSING_SESSIONS', session)):
+            if item:
+                environment[name] = ','.join(filter(None, [environment.get(name), item]))
         self._markers[marker] = 0
         self._watch_termination()
         return marker
@@ -255,5 +272,6 @@ def _install(loop: type | None) -> None:
         _wrap(threading.Thread, 'start', Offshoots._add_thread)
         _wrap(ThreadPoolExecutor, 'submit', Offshoots._add_job)
         _wrap(ProcessPoolExecutor, 'submit', Offshoots._add_job)
+        _wrap(Pool, '__init__', Offshoots._add_pool)
         _wrap_popen()
         _wrap(BaseProcess, 'start', Offshoots._add_process)

@@ -196,7 +196,7 @@ START_SHELL = '''
     const {spawn} = await import('node:child_process'), {once} = await import('node:events');
     async function startShell(options) {
         const script = 'sh -c \\'trap "" TERM; echo $$; exec sleep 20\\'; true';
-        const shell = spawn('sh', ['-c', script], options).on('error', () => {});
+        const shell = spawn('sh', ['-c', script], options);
         return [shell, Number(await once(shell.stdout, 'data'))];
     }'''
 
@@ -229,6 +229,19 @@ def test_a_block_that_throws_kills_the_trees_of_its_signalled_children_but_no_ot
         await_exit(aborted)
         await_exit(orphan)
         assert (ran.returncode, ran.stderr, outcome) == (0, '', ['RangeError', 'true', 'false', 'true']), ran
+
+
+def test_a_signal_during_the_last_synchronous_step_of_a_block_ends_the_program(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const {spawn} = await import('node:child_process'), {once} = await import('node:events');
+            await gavel.lock('a', async () => {
+                await once(spawn('cat'), 'spawn');
+                process.kill(process.pid, 'SIGTERM');
+            });
+            await new Promise((resolve) => setTimeout(resolve, 20_000));
+            process.exit(0);''')
+        assert ran.returncode == -signal.SIGTERM, ran
 
 
 def test_a_signal_without_a_listener_kills_the_subprocesses_of_a_block_and_then_the_program(run: Run) -> None:

@@ -98,6 +98,18 @@ def test_an_interruption_kills_subprocesses_and_keeps_the_lock_for_threads_and_j
         ''')
 
 
+def test_an_interruption_terminates_a_pool_so_that_the_program_can_exit(run: Run) -> None:
+    run_program(run, '''
+        import multiprocessing
+        with raises(SystemExit), gavel.lock('deploy'):
+            pool = multiprocessing.get_context('fork').Pool(2)
+            assert pool.map(abs, [-1, -2]) == [1, 2]
+            sys.exit()
+        raises(ValueError, pool.map, abs, [-1])
+        assert not multiprocessing.active_children()
+        ''')
+
+
 @pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGHUP], ids=['term', 'hup'])
 def test_a_fatal_signal_first_kills_the_subprocesses_of_blocks(run: Run, number: int) -> None:
     run_with_workers(run, f'''
@@ -157,7 +169,8 @@ def test_signals_are_handled_only_while_a_block_has_subprocesses(run: Run) -> No
 def test_gavel_lock_in_a_subprocess_does_not_wait_for_the_enclosing_block(run: Run) -> None:
     run_program(run, f'''
         os.environ['GAVEL_ENCLOSING_SESSIONS'] = 's1'
-        with gavel.lock('outer') as outer, gavel.lock('inner') as inner:
+        with (gavel.session() as shared, gavel.lock('other', session=shared),
+              gavel.lock('outer') as outer, gavel.lock('inner') as inner):
             sessions = subprocess.check_output(['printenv', 'GAVEL_ENCLOSING_SESSIONS'], text=True)
             assert sessions.strip().split(',') == ['s1', outer.session.id, inner.session.id]
             nested = subprocess.run([{str(run.programs / 'gavel')!r}, 'lock', 'outer', '--', 'true'],

@@ -2,6 +2,7 @@
 // Linux shows the tree of processes in /proc.
 
 import {channel} from 'node:diagnostics_channel';
+import {errorMonitor} from 'node:events';
 import {readFileSync, readdirSync, readlinkSync} from 'node:fs';
 
 /** @import {ChildProcess} from 'node:child_process' */
@@ -35,16 +36,24 @@ export function trackChildren(enclosing) {
         const forget = () => {
             child.running = undefined;
             if (!running.killed || child.pipes.length === 0) losses.forEach(({children}) => children.delete(child));
-            // Node drops a pending signal with its last listener, so the event loop must first poll once more.
-            setImmediate(() => setImmediate(updateSignalListeners));
+            releaseSignalListeners();
         };
+        // A child reports an aborted signal as an error, which would end a program that handles the block's own.
+        running.on(errorMonitor, ({cause}) => {
+            if (losses.some((loss) => loss.isAbortOfFailure(cause))) running.once('error', () => {});
+        });
         running.once('exit', forget).once('close', forget);
     });
     process.on('exit', () => pendingKills.forEach((kill) => kill()));
 }
 
+// Node drops a pending signal with its last listener, so the event loop must first poll once more.
+export function releaseSignalListeners() {
+    setImmediate(() => setImmediate(updateSignalListeners));
+}
+
 // A listener delays a signal while the event loop is blocked, so it exists only while it is needed.
-export function updateSignalListeners() {
+function updateSignalListeners() {
     for (const loss of guarded) {
         if (!loss.mayExit() || !loss.children.values().some(({running}) => running)) guarded.delete(loss);
     }
@@ -58,7 +67,7 @@ export function updateSignalListeners() {
 /** @param {NodeJS.Signals} signal */
 function onSignal(signal) {
     if (process.listenerCount(signal) > 0) {
-        setImmediate(updateSignalListeners);
+        releaseSignalListeners();
         return;
     }
     pendingKills.forEach((kill) => kill());

@@ -12,7 +12,7 @@ import {parseEndpoints, parseFingerprint} from '../endpoints.js';
 import {KeeperChannel} from '../channel.js';
 import {basics} from './basics.js';
 import {CacheFile} from './cache_file.js';
-import {recordDescendants, trackChildren, updateSignalListeners} from './descendants.js';
+import {recordDescendants, trackChildren, releaseSignalListeners} from './descendants.js';
 import {exit} from './exiting.js';
 
 export {Conflict, GavelError, LockLost, LockTimeout, Unavailable} from '../errors.js';
@@ -107,7 +107,7 @@ const platform = {
     exit: isMainThread ? exit : undefined,
     enclosing: new AsyncLocalStorage(),
     recordDescendants,
-    updateSignalListeners,
+    releaseSignalListeners,
     cacheFile: (path, prefix, warn, closed) => new CacheFile(absolute(path), prefix, warn, closed),
 };
 trackChildren(platform.enclosing);
