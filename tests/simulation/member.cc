@@ -668,7 +668,7 @@ void Member::tick() {
     tend_mark();
     const Time now = around_.schedule.now();
     const core::DiskObservation seen = observe();
-    if (disk_.state_is_idle() && core_->dirty_rows() > 0 &&
+    if (disk_.state_is_idle() && seen.applied != seen.durable &&
         (now - state_handed_at_ >= around_.settings.state_commit_every || seen.log_is_nearly_full ||
          policy_.needs_state_size(seen))) {
         policy_.on_commit_begun(seen);
