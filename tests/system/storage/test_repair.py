@@ -148,7 +148,9 @@ def test_a_corrupt_file_raises_an_alarm_until_there_is_space_to_rebuild_it(run: 
         member, = cluster.members
         start_without_space_for_repair(cluster)
         for number in range(40):
-            assert member.ask('DELETE', '/v1/config/none').status == 404
+            # The idempotency key gives each commit one small row.
+            headers = {'Idempotency-Key': f'k{number}'}
+            assert member.ask('DELETE', '/v1/config/none', headers=headers).status == 404
             commit(member)
             if number == 1:  # This corrupts a small file, whose merge would fit.
                 corrupt_first_byte(member.row_files()[-1])
