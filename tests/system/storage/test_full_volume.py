@@ -259,8 +259,8 @@ def test_merges_use_the_reserve_and_restore_it(run: Run) -> None:
                 return reserve.stat().st_blocks * 512 >= 64 * MIB
 
             def is_space_reserved() -> bool:
-                # A member leaves up to 16 MiB free for its log.
-                return is_reserve_full() or shutil.disk_usage(member.volume).free <= 16 * MIB
+                # A member leaves about 16 MiB free for its log, and a merge frees more than 30 MiB.
+                return is_reserve_full() or shutil.disk_usage(member.volume).free < 20 * MIB
 
             member.await_state_written()
             await_that('space is reserved', is_reserve_full)
@@ -272,7 +272,8 @@ def test_merges_use_the_reserve_and_restore_it(run: Run) -> None:
                 if restarts:
                     assert member.stop() == 0
                     cluster.start()
-                await_that('freed space is reserved', lambda: is_quiet(member) and is_space_reserved())
+                await_that('it is quiet', lambda: is_quiet(member))
+                await_that('freed space is reserved', is_space_reserved)
 
             member.free_volume()  # The check adds a key, which a full volume refuses.
             cluster.expect_healthy()
