@@ -114,8 +114,9 @@ public:
     // While it is to wait for a change: what ends that wait. Goes with the answer or the
     // connection.
     std::shared_ptr<void> watching{};
-    bool asks_to_wait{};        // Its time then says nothing about the member.
-    bool has_unnamed_events{};  // Of a watch: the data of each event names its kind.
+    std::chrono::milliseconds queue_for{};  // See core::Submission.
+    bool asks_to_wait{};                    // Its time then says nothing about the member.
+    bool has_unnamed_events{};              // Of a watch: the data of each event names its kind.
     AuthContext auth{};
     bool is_of_a_stranger{};  // A probe that lacks the TLS or the certificate that others need.
     bool speaks_consul{};     // By the listener that it came to.

@@ -57,14 +57,18 @@ void write_alarm_counts(Samples& samples, const core::Status& status) {
 void write_member(Samples& samples, const core::Status& status) {
     samples.one("gavel_applied_slot",
                 "Last slot of the replicated log that this member has applied to its state.",
-                status.applied);
+                status.applied_slot.number);
+    samples.one(
+        "gavel_revision",
+        "Revision of the last command that this member has applied. A slot may hold several.",
+        status.applied);
     samples.one("gavel_chosen_slot",
                 "Last slot up to which this member knows that every slot of the replicated log is "
                 "committed.",
-                status.chosen);
+                status.chosen_slot.number);
     samples.one("gavel_durable_applied_slot",
                 "Last applied slot whose resulting state this member has written to disk.",
-                status.durable_applied);
+                status.durable_slot.number);
     samples.one("gavel_ballot_round",
                 "Round number of the Paxos ballot that this member follows. It increases with "
                 "leader elections.",
@@ -137,7 +141,7 @@ void write_member(Samples& samples, const core::Status& status) {
     samples.one("gavel_idempotency_clients",
                 "Number of client IDs that the cluster retains for sequenced idempotency keys.",
                 status.idempotency_clients);
-    samples.one("gavel_versions", "Number of old values and deletions retained in the key history.",
+    samples.one("gavel_versions", "Number of old values retained in the key history.",
                 status.versions);
     samples.one("gavel_version_bytes",
                 "Size of the key history as counted towards its limit, in bytes.",

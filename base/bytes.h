@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/prefetch.h"
+
 namespace gavel {
 
 // An immutable run of bytes, shared by whoever holds a copy: a command travels from the socket to
@@ -46,6 +48,8 @@ public:
     operator std::string_view() const { return view(); }  // NOLINT(google-explicit-constructor)
     std::size_t size() const { return head_ != nullptr ? head_->size : 0; }
     bool empty() const { return head_ == nullptr; }
+    // view() and size() read the memory that this prefetches.
+    void prefetch_size() const { prefetch(head_); }
 
     friend bool operator==(const Bytes& a, const Bytes& b) {
         return a.head_ == b.head_ || a.view() == b.view();

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <boost/locale/utf.hpp>
+#include <cstdint>
+#include <cstring>
 #include <iterator>
 
 namespace gavel {
@@ -16,6 +18,11 @@ std::size_t utf8_length(std::string_view text) {
 }
 
 bool valid_utf8(std::string_view text) {
+    // Most text is ASCII, which this checks eight bytes at a time.
+    for (std::uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word)) {
+        std::memcpy(&word, text.data(), sizeof word);
+        if ((word & 0x8080'8080'8080'8080) != 0) break;
+    }
     while (!text.empty()) {
         const auto length = static_cast<unsigned char>(text[0]) < 0x80 ? 1 : utf8_length(text);
         if (length == 0) return false;

@@ -48,12 +48,13 @@ class Cluster:
 
     name = ''
     scenarios = None  # All.
+    size = MEMBERS
 
     def __init__(self, folder):
         self.folder = os.path.join(folder, self.name)
-        self.ports = free_ports(MEMBERS)
-        self.peer_ports = free_ports(MEMBERS * 2)
-        self.processes = [None] * MEMBERS
+        self.ports = free_ports(self.size)
+        self.peer_ports = free_ports(self.size * 2)
+        self.processes = [None] * self.size
         os.makedirs(self.folder)
 
     @property
@@ -68,7 +69,7 @@ class Cluster:
         return os.path.join(self.folder, f'n{i + 1}')
 
     def start(self):
-        for i in range(MEMBERS):
+        for i in range(self.size):
             self.start_member(i)
         self.wait_until(self.is_ready, 'ready')
 
@@ -97,12 +98,12 @@ class Cluster:
             return log.read()[-500:].strip() or '(it said nothing)'
 
     def is_ready(self):
-        return self.leader() is not None and all(self.answers(i) for i in range(MEMBERS))
+        return self.leader() is not None and all(self.answers(i) for i in range(self.size))
 
     def endpoints(self):
         """The leader's first."""
         leader = self.leader() or 0
-        order = [leader] + [i for i in range(MEMBERS) if i != leader]
+        order = [leader] + [i for i in range(self.size) if i != leader]
         return [f'127.0.0.1:{self.ports[i]}' for i in order]
 
     def cpu(self):
@@ -120,7 +121,7 @@ class Cluster:
             process.wait()
 
     def stop(self):
-        for i in range(MEMBERS):
+        for i in range(self.size):
             self.stop_member(i)
 
 
@@ -137,8 +138,11 @@ class Gavel(Cluster):
         path = os.path.join(binaries, 'gaveld')
         return None if os.access(path, os.X_OK) else f'no {path}'
 
+    def advertised_port(self, i):
+        return self.peer_ports[i]
+
     def command(self, i):
-        cluster = ','.join(f'n{k + 1}=127.0.0.1:{self.peer_ports[k]}' for k in range(MEMBERS))
+        cluster = ','.join(f'n{k + 1}=127.0.0.1:{self.advertised_port(k)}' for k in range(self.size))
         return [self.gaveld, '--name', f'n{i + 1}', '--data-dir', self.member_folder(i),
                 '--listen', f'127.0.0.1:{self.ports[i]}',
                 '--peer-listen', f'127.0.0.1:{self.peer_ports[i]}',
@@ -149,7 +153,7 @@ class Gavel(Cluster):
             return answer.status == 200
 
     def leader(self):
-        for i in range(MEMBERS):
+        for i in range(self.size):
             with contextlib.suppress(OSError):
                 status = ask(f'http://127.0.0.1:{self.ports[i]}/v1/status')
                 if status['role'] == 'leader':
@@ -198,7 +202,7 @@ class Etcd(Cluster):
     def command(self, i):
         client = f'http://127.0.0.1:{self.ports[i]}'
         peer = f'http://127.0.0.1:{self.peer_ports[i]}'
-        cluster = ','.join(f'n{k + 1}=http://127.0.0.1:{self.peer_ports[k]}' for k in range(MEMBERS))
+        cluster = ','.join(f'n{k + 1}=http://127.0.0.1:{self.peer_ports[k]}' for k in range(self.size))
         return ['etcd', '--name', f'n{i + 1}', '--data-dir', self.member_folder(i),
                 '--listen-client-urls', client, '--advertise-client-urls', client,
                 '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer,
@@ -212,7 +216,7 @@ class Etcd(Cluster):
         return ask(f'http://127.0.0.1:{self.ports[i]}/health')['health'] == 'true'
 
     def leader(self):
-        for i in range(MEMBERS):
+        for i in range(self.size):
             with contextlib.suppress(OSError):
                 status = self.status(i)
                 if status.get('leader', '0') == status['header']['member_id']:
@@ -242,8 +246,8 @@ class Zookeeper(Cluster):
                       f'clientPort={self.ports[i]}\nclientPortAddress=127.0.0.1\n'
                       'maxClientCnxns=0\nadmin.enableServer=false\n4lw.commands.whitelist=srvr\n'
                       'autopurge.purgeInterval=0\n')
-            for k in range(MEMBERS):
-                peer, election = self.peer_ports[k], self.peer_ports[MEMBERS + k]
+            for k in range(self.size):
+                peer, election = self.peer_ports[k], self.peer_ports[self.size + k]
                 out.write(f'server.{k + 1}=127.0.0.1:{peer}:{election}\n')
         path = ':'.join(f'/usr/share/java/{jar}.jar' for jar in self.JARS)
         return ['java', '-cp', path, 'org.apache.zookeeper.server.quorum.QuorumPeerMain', config]
@@ -258,7 +262,7 @@ class Zookeeper(Cluster):
         return self.mode(i) in ('leader', 'follower')
 
     def leader(self):
-        for i in range(MEMBERS):
+        for i in range(self.size):
             with contextlib.suppress(OSError):
                 if self.mode(i) == 'leader':
                     return i

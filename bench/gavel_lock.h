@@ -9,8 +9,9 @@
 namespace gavel::bench {
 
 // Takes and releases a lock with the requests of the client libraries' default lock. One acquire
-// opens its own session. If the lock is held, the client opens a session and queues. Deleting the
-// session releases the lock. The owner sends the keep-alives.
+// opens its own session and waits briefly. A longer wait continues in that session, or in a new one
+// if the member did not queue the request. Deleting the session releases the lock. The owner sends
+// the keep-alives.
 class GavelLock {
 public:
     using Clock = std::chrono::steady_clock;

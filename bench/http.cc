@@ -41,6 +41,10 @@ HttpRequest::HttpRequest(std::string_view method, std::string_view target, std::
     bytes_.append("\r\n\r\n").append(body);
 }
 
+void HttpRequest::add_header(std::string_view field) {
+    bytes_.insert(bytes_.find("\r\n\r\n"), "\r\n" + std::string(field));
+}
+
 std::size_t HttpRequest::place_of(std::string_view pattern) const {
     const std::size_t place = bytes_.find(pattern);
     invariant(place != std::string::npos, "the pattern stands in the request");

@@ -14,6 +14,8 @@ public:
     HttpRequest(std::string_view method, std::string_view target, std::string_view host,
                 std::string_view body = {}, std::string_view content_type = "application/json");
 
+    // `field` is a whole header line without its line break.
+    void add_header(std::string_view field);
     // The place of `pattern`, which stands for digits to be set; it has to be there.
     std::size_t place_of(std::string_view pattern) const;
     void set_digits(std::size_t place, std::size_t width, std::uint64_t number);

@@ -26,10 +26,11 @@ struct CoreLimits {
     std::size_t hand_overs = 64;           // Leadership transfers that clients have requested.
     std::size_t queued_commands = 16'384;  // Commands that wait at the leader for the window.
     std::size_t queued_bytes = 64 << 20;
+    std::size_t batch = statemachine::commands_per_slot_max;  // Commands in one slot.
     // A member without any state executes at most so many slots. Beyond that it fetches a snapshot,
     // which is much faster because the state is smaller than the log that led to it.
     std::uint64_t replayed = 10'000;
-    // A member that lags by more slots becomes the leader only by a forced transfer.
+    // A member that lags by more commands becomes the leader only by a forced transfer.
     std::uint64_t successor_lag = caught_up_lag_max;
     LeaseBook::Pace pace{};  // This spreads timers that are due together over several ticks.
     AdmissionQueue::Limits admission{};

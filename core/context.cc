@@ -11,7 +11,7 @@ namespace {
 paxos::Replica::Restored restored_for(const statemachine::Machine& machine,
                                       const paxos::Durable& durable) {
     paxos::Replica::Restored restored{
-        .durable = durable, .alpha = machine.globals().alpha, .executed = {machine.applied()}};
+        .durable = durable, .alpha = machine.globals().alpha, .executed = machine.slot()};
     for (const auto& epoch : machine.globals().epochs) {
         restored.epochs[{epoch.first_slot}] = to_paxos(epoch);
     }
@@ -37,7 +37,7 @@ Context::Context(CoreConfig settings, statemachine::Machine state, const paxos::
       started_at(start),
       now(start),
       wall(start_wall),
-      durable_applied(machine.applied()) {
+      durable_slot(machine.slot()) {
     // Outstanding numbers must be less than a request window apart, or repeats go unrecognised.
     config.limits.submissions =
         std::min(config.limits.submissions, machine.limits().request_window - 1);

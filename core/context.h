@@ -4,6 +4,7 @@
 
 #include "core/config.h"
 #include "core/leader/leader_term.h"
+#include "core/state/revision_index.h"
 #include "paxos/replica.h"
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"
@@ -50,7 +51,8 @@ struct Context {
     const paxos::Tick started_at;
     paxos::Tick now;
     statemachine::TimeMs wall;
-    statemachine::Revision durable_applied;  // The state on the disk is at this slot.
+    Slot durable_slot;  // The state on the disk is at this slot.
+    RevisionIndex revisions{};
     LeaderTerm term{};
     LocalHealth health{};
 };

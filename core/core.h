@@ -143,14 +143,14 @@ public:
     std::uint64_t unwritten_cost() const { return unwritten_.cost(); }
     std::size_t dirty_rows() const { return unwritten_.row_count(); }
     std::uint64_t dirty_bytes() const { return unwritten_.bytes(); }  // See StateBatch::bytes.
-    void on_state_durable(statemachine::Revision applied);
+    void on_state_durable(Slot slot);
     // The membership has changed, and the removed members wait until this state is on the disk.
     bool owes_a_commit() const {
-        return context_.durable_applied + 1 < context_.globals().epochs.front().first_slot;
+        return context_.durable_slot.number + 1 < context_.globals().epochs.front().first_slot;
     }
     void on_log_commit(std::uint64_t took_ms) { step(paxos::Committed{took_ms}); }
     void on_log_cut(paxos::Slot oldest) { peers_.on_log_cut(oldest); }
-    // Returns the slot up to which the log may be cut. It keeps `keep` entries behind the durable
+    // Returns the slot up to which the log may be cut. It keeps `keep` commands behind the durable
     // state, and more for members that reported recently. For a member that has `fetched` a
     // snapshot, it keeps all later entries until that member has caught up.
     paxos::Slot cut_point(std::uint64_t keep,
@@ -171,6 +171,7 @@ public:
     // ---- Views ----
 
     const statemachine::Machine& machine() const { return context_.machine; }
+    const RevisionIndex& revisions() const { return context_.revisions; }
     const paxos::Replica& replica() const { return context_.replica; }
     const SnapshotSink& snapshot_sink() const { return snapshots_.sink(); }
     bool fetched_rather_than_learned() const { return snapshots_.was_preferred(); }
@@ -201,6 +202,7 @@ private:
     void propose_start();
     void propose_queued();
     void execute_some();
+    bool execute_first();
     void apply(paxos::Slot slot, const statemachine::Entry& entry, std::uint64_t cost);
     void run_leader_timers();
     void expire_requests();

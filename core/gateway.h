@@ -83,7 +83,7 @@ public:
     virtual void begin_upgrade() = 0;
     virtual void status(std::function<void(Status)> done) = 0;
     // The state as it is on the disk, once that is at `least` or beyond.
-    virtual void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
+    virtual void backup(Slot least, std::chrono::milliseconds timeout,
                         std::function<void(BackupResult)> done) = 0;
 
     // From now on every change, in order, each revision whole, exactly once, is handed to `sink`

@@ -56,6 +56,9 @@ struct Submission {
     // longer counts against the limits. Without it the wait always continues.
     std::optional<std::weak_ptr<void>> asker{};
     statemachine::Caller caller{};
+    // If set, an acquire that opens its session completes with LockQueued after it has waited this
+    // long, and keeps its place. Its wait is optional: under load, the core may drop it.
+    std::chrono::milliseconds queue_for{};
 };
 
 struct ReadOptions {

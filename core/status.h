@@ -32,7 +32,7 @@ struct MemberView {
     statemachine::Member member{};           // This has the current address.
     std::string client_address{};            // This is empty until the first report.
     std::optional<std::uint64_t> applied{};  // This comes from the last report.
-    // It is so many slots behind this member. While reports arrive, this is as of the last one.
+    // It is so many commands behind this member. While reports arrive, this is as of the last one.
     std::optional<std::uint64_t> lag{};
     std::optional<std::chrono::milliseconds> last_contact{};  // The age of its last message.
     std::string version{};
@@ -42,7 +42,7 @@ struct MemberView {
     statemachine::FormatLevel newest_level{};  // Its program supports this; 0 if unknown.
     statemachine::FormatLevel marked{};        // It reported this mark of its directory.
     std::optional<std::chrono::milliseconds> last_report{};  // The age of its levels.
-    std::uint64_t compared{};  // Its state last matched this member's at this slot.
+    std::uint64_t compared{};  // Its state last matched this member's at this revision.
     bool is_connected{};       // This member's connection to it is open, or it is this member.
     bool has_dialled{};        // Its own connection to this member is open.
     bool is_cut_off{};         // There is a leader, but it has not reached it for seconds.
@@ -57,9 +57,13 @@ struct Status {
     std::string role{};         // This is "leader", "follower" or "learner".
     std::uint16_t leader_id{};  // This is 0 if no leader is known.
     std::uint64_t ballot{};
+    // These three are revisions. The first is an estimate while the member executes a backlog.
     std::uint64_t chosen{};
     std::uint64_t applied{};
-    std::uint64_t durable_applied{};  // The state on the disk is at this slot.
+    std::uint64_t durable_applied{};  // That of the state on the disk.
+    Slot chosen_slot{};
+    Slot applied_slot{};
+    Slot durable_slot{};
     std::uint64_t epoch{};
     std::uint64_t alpha{};
     std::string cluster_id{};

@@ -104,7 +104,7 @@ std::string why_not_ready(const StatusSources& from) {
 MemberView build_member_view(const StatusSources& from, const statemachine::Member& member) {
     const Context& context = from.context;
     const paxos::MemberId id{member.id};
-    const statemachine::Revision applied = context.machine.applied();
+    const statemachine::Revision applied = context.machine.revision();
     MemberView view{.member = member,
                     .newest_level = from.upgrade.newest_of(id),
                     .marked = from.upgrade.marked_by(id)};
@@ -114,21 +114,21 @@ MemberView build_member_view(const StatusSources& from, const statemachine::Memb
         view.applied = applied;
         view.lag = 0;
         view.compared = applied;
-        view.durable = context.durable_applied;
+        view.durable = context.durable_slot.number;
         view.last_contact = std::chrono::milliseconds(0);
         view.version = context.config.version;
         return view;
     }
     view.needs_snapshot = from.peers.needs_snapshot(id);
-    view.compared = from.comparison.hashes().equal_with(id).number;
+    view.compared = context.revisions.revision_at(from.comparison.hashes().equal_with(id));
     if (const auto* last = from.peers.report_of(id)) {
         const auto& [report, at, lag] = *last;
         view.client_address = report.client_address;
-        view.applied = report.applied;
+        view.applied = report.revision();
         view.last_report = std::chrono::milliseconds(context.now - at);
         // A fresh report is compared with its own moment, or every member would lag under load.
         const bool is_fresh = context.now - at <= PeerHealth::overdue_ms;
-        view.lag = is_fresh ? lag : applied - std::min(applied, report.applied);
+        view.lag = is_fresh ? lag : applied - std::min(applied, report.revision());
         view.durable = report.durable;
         view.stands_still = report.volume == VolumeState::unwritable;
         view.version = proto::without_levels(report.version);
@@ -160,8 +160,10 @@ Status build_status(const StatusSources& from) {
                   .role = context.term.is_established() ? "leader" : "follower",
                   .leader_id = context.heard_leader().number,
                   .ballot = context.replica.ballot().number(),
-                  .chosen = context.replica.chosen_prefix().number,
-                  .applied = globals.applied,
+                  .chosen = context.revisions.revision_at(context.replica.chosen_prefix()),
+                  .applied = globals.revision(),
+                  .chosen_slot = context.replica.chosen_prefix(),
+                  .applied_slot = globals.slot,
                   .epoch = globals.epochs.front().number,
                   .alpha = globals.alpha,
                   .version = context.config.version,
@@ -180,11 +182,11 @@ Status build_status(const StatusSources& from) {
                   .alarms = collect_alarms(from),
                   .epochs = globals.epochs,
                   .format_level = globals.level};
-    status.compared = from.comparison.compared();
+    status.compared = context.revisions.revision_at(from.comparison.compared());
     status.lacks_majority = from.peers.lacks_majority();
     status.ready = status.not_ready_reason.empty();
     // Other voters may govern the slots beyond what is executed here.
-    status.settled = std::min(from.peers.settled(), globals.applied);
+    status.settled = std::min(from.peers.settled(), globals.slot).number;
 
     // Each member is shown once, as the first epoch that contains it describes it.
     std::map<statemachine::MemberNumber, const statemachine::Member*> members;

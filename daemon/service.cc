@@ -443,6 +443,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     }
     options.http.access.key_refresher->start(**node);
     server->start();
+    (*node)->monitor_memory();
     log::write(log::serving, {{"version", GAVEL_VERSION},
                               {"listen", to_string(options.listen)},
                               {"peer_listen", to_string(options.peer_listen)},

@@ -34,8 +34,7 @@ std::string commands_in(const Slots& slots) {
 Slots undecodable_in(const paxos::Durable& durable) {
     Slots slots;
     for (const auto& [slot, entry] : durable.log) {
-        const paxos::Value& value = entry.proposal.value;
-        if (!value.is_noop() && !proto::decode_entry(value.command.view())) slots.insert(slot);
+        if (proto::decode_slot(entry.proposal.value).has_undecodable) slots.insert(slot);
     }
     return slots;
 }

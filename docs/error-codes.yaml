@@ -15,7 +15,7 @@ bad-name: >-
   lock name has 1 to 400 bytes. A key name has up to 2,048 bytes, or 400 until the upgrade is finalised.
 bad-header: >-
   A condition, `Gavel-Lock`, `Idempotency-Key`, `Content-Type`, `Gavel-Author`, `Gavel-Reason`,
-  `If-Cluster`, `If-Locks-Held` or `Last-Event-ID` is invalid. Correct the header that `detail` names.
+  `If-Cluster`, `If-Locks-Held`, `Queue-For` or `Last-Event-ID` is invalid. Correct the header that `detail` names.
 unsupported-header: >-
   The write has a condition, `Gavel-Lock` or `Content-Range` that it does not support, or an unknown `Gavel-`
   header. Remove or correct the header.

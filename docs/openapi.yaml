@@ -362,6 +362,7 @@ paths:
         lock, and is granted when it is first in all queues and all locks are available. Later requests in
         those queues wait for it.
       parameters:
+        - $ref: '#/components/parameters/QueueFor'
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
         required: true
@@ -392,6 +393,17 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/HeldTogether'}
+        '202':
+          description: '`Queue-For` has elapsed, and the new session is still in the queue. Acquire again in that session.'
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Queued'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -431,6 +443,7 @@ paths:
             an existing session stays queued until `wait` elapses. A session that `ttl` creates leaves as soon as
             its client disconnects, or after 10s if the request has an Idempotency-Key.
           schema: {$ref: '#/components/schemas/Duration'}
+        - $ref: '#/components/parameters/QueueFor'
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
         required: false
@@ -461,6 +474,17 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Held'}
+        '202':
+          description: '`Queue-For` has elapsed, and the new session is still in the queue. Acquire again in that session.'
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Queued'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -1672,7 +1696,7 @@ paths:
                       required: [epoch, from_slot, voters, learners]
                       properties:
                         epoch: {type: integer}
-                        from_slot: {$ref: '#/components/schemas/Revision'}
+                        from_slot: {$ref: '#/components/schemas/Slot'}
                         voters: {type: array, items: {$ref: '#/components/schemas/MemberId'}}
                         learners: {type: array, items: {$ref: '#/components/schemas/MemberId'}}
                   removed:
@@ -3424,6 +3448,14 @@ components:
       in: query
       description: Make the change only if this is the newest epoch, including pending ones; otherwise 409 `epoch-mismatch`.
       schema: {type: integer, minimum: 1}
+    QueueFor:
+      name: Queue-For
+      in: header
+      description: >-
+        For an acquire with `ttl` and without `wait`: join the queue, and return 202 with the session if there is
+        no grant within this time, or 500ms if that is shorter. `leave_after` defaults to 2s. The header is ignored
+        on other acquires, below format level 9, at a limit on waiters, and under admission control.
+      schema: {$ref: '#/components/schemas/Duration'}
     IdempotencyKey:
       name: Idempotency-Key
       in: header
@@ -3696,6 +3728,7 @@ components:
         leader has changed.
       allOf: [{$ref: '#/components/schemas/Revision'}]
     Revision: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
+    Slot: {description: 'A position in the replicated log. It may hold several commands, so it is not a revision.', type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     Token: {description: The fencing token of a grant., type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     Cursor: {description: An opaque value from the previous page., type: string}
     Position:
@@ -3873,6 +3906,13 @@ components:
       type: integer
       minimum: 1
       maximum: 12288
+    Queued:
+      type: object
+      required: [held, session, position]
+      properties:
+        held: {type: boolean, const: false}
+        session: {$ref: '#/components/schemas/SessionId'}
+        position: {type: integer, minimum: 1, description: The position in the queue. 1 is next.}
     Held:
       type: object
       required: [held, name, token, session]
@@ -4450,7 +4490,7 @@ components:
         role: {description: 'The new role, or the last role of a removed member.', type: string, enum: [voter, learner]}
         peer_address: {type: string}
         epoch: {type: integer}
-        from_slot: {description: The slot at which the change takes effect., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        from_slot: {description: The slot at which the change takes effect., allOf: [{$ref: '#/components/schemas/Slot'}]}
     BookmarkEvent:
       description: All events up to this revision have been sent.
       type: object
@@ -4604,7 +4644,7 @@ components:
         wants_vote: {type: boolean}
         heard: {description: Whether the member was in contact within the last 2.4 seconds., type: boolean}
         last_heard: {description: 'The last contact with an unreachable member, if there was any since this member started.', type: string, format: date-time}
-        lag: {description: The number of slots by which it lags this member., type: integer}
+        lag: {description: The number of commands by which it lags this member., type: integer}
         peer_address: {type: string}
         client_address: {type: string}
         version: {type: string}
@@ -4632,11 +4672,11 @@ components:
         recorded_address: {description: The peer address in the replicated state., type: string}
         client_address: {type: [string, 'null']}
         applied: {type: [integer, 'null']}
-        lag: {description: The number of slots by which it lagged this member at its last report., type: [integer, 'null']}
+        lag: {description: The number of commands by which it lagged this member at its last report., type: [integer, 'null']}
         last_contact: {type: [string, 'null']}
         version: {type: [string, 'null']}
         newest_level: {description: The newest format level that its version supports., type: [integer, 'null']}
-        compared: {description: 'The latest slot at which its state was verified to match this member''s, or 0 if none since this member started.', type: integer, format: int64}
+        compared: {description: 'The latest revision at which its state was verified to match this member''s, or 0 if none since this member started.', type: integer, format: int64}
         connected: {description: Whether this member has an open connection to it. Always true for this member itself., type: boolean}
         ready: {description: The readiness that another member recently reported. Omitted if it has not reported., type: boolean}
         unheard_by:
@@ -4682,7 +4722,7 @@ components:
         role: {type: string, enum: [voter, learner]}
         wants_vote: {type: boolean}
         epoch: {type: integer}
-        from_slot: {description: The first slot of the epoch., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        from_slot: {description: The first slot of the epoch., allOf: [{$ref: '#/components/schemas/Slot'}]}
         cluster_id: {type: string}
         alpha: {type: integer}
         format_level: {type: integer}
@@ -4713,7 +4753,7 @@ components:
       required: [epoch, from_slot, governs, members]
       properties:
         epoch: {type: integer}
-        from_slot: {description: The first slot of the epoch., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        from_slot: {description: The first slot of the epoch., allOf: [{$ref: '#/components/schemas/Slot'}]}
         governs:
           description: Whether the new voters can operate on their own, so that removed members may be stopped.
           type: boolean
@@ -4744,7 +4784,7 @@ components:
         verdict: {type: string, enum: [safe, unsafe, impossible]}
         based_on: {description: The newest epoch., type: integer}
         epoch: {type: integer}
-        from_slot: {description: The earliest slot at which the epoch can start., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        from_slot: {description: The earliest slot at which the epoch can start., allOf: [{$ref: '#/components/schemas/Slot'}]}
         before: {$ref: '#/components/schemas/Voters'}
         after: {$ref: '#/components/schemas/Voters'}
         members:
@@ -4759,7 +4799,7 @@ components:
               role: {type: string, enum: [voter, learner]}
               wants_vote: {type: boolean}
               reachable: {description: 'Whether it is connected, was in contact within 5 seconds, and has not recently lost contact with the leader.', type: boolean}
-              caught_up: {description: Whether it lags this member by at most 4096 slots., type: boolean}
+              caught_up: {description: Whether it lags this member by at most 4096 commands., type: boolean}
               lag: {type: [integer, 'null']}
               last_contact: {type: [string, 'null']}
         reasons:
@@ -4784,6 +4824,8 @@ components:
         applied: {$ref: '#/components/schemas/Revision'}
         chosen: {$ref: '#/components/schemas/Revision'}
         durable_applied: {$ref: '#/components/schemas/Revision'}
+        applied_slot: {description: The slot of `applied`., allOf: [{$ref: '#/components/schemas/Slot'}]}
+        durable_slot: {description: The slot of `durable_applied`., allOf: [{$ref: '#/components/schemas/Slot'}]}
         epoch: {type: integer}
         alpha: {type: integer}
         cluster_name: {description: 'From `--cluster-name`.', type: string}
@@ -4792,7 +4834,7 @@ components:
         format_level: {description: The format level of the state., type: integer}
         marked_level: {description: The format level that a version must support to open the data directory., type: integer}
         newest_level: {description: The newest format level that this version supports., type: integer}
-        compared: {description: 'The latest slot at which a majority of the voters was verified to have this member''s state, or 0 if none since it started.', type: integer, format: int64}
+        compared: {description: 'The latest revision at which a majority of the voters was verified to have this member''s state, or 0 if none since it started.', type: integer, format: int64}
         time: {description: The time on this member's clock., type: string, format: date-time}
         boot: {type: integer}
         ready: {type: boolean}
@@ -4812,7 +4854,7 @@ components:
         proposals: {description: The number of commands proposed on this member since it started., type: integer}
         reads: {description: The number of reads requested on this member since it started., type: integer}
         history_floor: {$ref: '#/components/schemas/Revision'}
-        versions: {description: The number of old values and deletions in the key history., type: integer}
+        versions: {description: The number of old values in the key history., type: integer}
         version_bytes: {type: integer}
         versions_floor: {description: The oldest revision at which all prefixes can be listed., allOf: [{$ref: '#/components/schemas/Revision'}]}
         elections: {type: integer}

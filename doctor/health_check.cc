@@ -336,7 +336,7 @@ void HealthCheck::check_lag() {
         // Another finding reports that it is unreachable.
         if (view_.find(member.id) == nullptr) continue;
         add(Level::warning, "lagging", name_of(member),
-            std::to_string(*member.lag) + " slots behind " + name_of(*view_.reference),
+            std::to_string(*member.lag) + " commands behind " + name_of(*view_.reference),
             "The member catches up automatically. If the lag grows, check its disk and network.");
     }
 }

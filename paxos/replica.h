@@ -107,6 +107,7 @@ public:
     Effects step(const Input& input);
 
     bool can_propose() const { return proposer_.can_propose() && !reads_hold_; }
+    Slot next_slot() const { return proposer_.next(); }  // The next proposal goes there.
     Role role() const;
     MemberId leader() const { return leader_; }
     // It leads, or heard from who does within the election timeout.

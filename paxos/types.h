@@ -5,22 +5,11 @@
 #include <limits>
 
 #include "base/bytes.h"
+#include "base/slot.h"
 
 namespace gavel::paxos {
 
-// A position in the log: the papers' instance. 0 stands before the first.
-struct Slot {
-    std::uint64_t number{};
-
-    constexpr Slot next() const { return {number + 1}; }
-    auto operator<=>(const Slot&) const = default;
-};
-
-constexpr Slot operator+(Slot slot, std::uint64_t count) { return {slot.number + count}; }
-// How many slots lie from `b` to `a`; 0 when `a` is not beyond `b`.
-constexpr std::uint64_t operator-(Slot a, Slot b) {
-    return a.number > b.number ? a.number - b.number : 0;
-}
+using gavel::Slot;
 
 inline constexpr Slot last_slot{std::numeric_limits<std::uint64_t>::max()};
 
@@ -57,7 +46,7 @@ constexpr Tick operator+(Tick tick, std::uint64_t ms) { return {tick.ms + ms}; }
 // Milliseconds from `b` to `a`; 0 when `a` is not later.
 constexpr std::uint64_t operator-(Tick a, Tick b) { return a.ms > b.ms ? a.ms - b.ms : 0; }
 
-// What may be chosen in a slot: a command, opaque to this room, or the no-op, which is no bytes.
+// What may be chosen in a slot: commands, opaque to this module, or the no-op, which is no bytes.
 struct Value {
     Bytes command{};
 

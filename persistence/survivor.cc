@@ -168,7 +168,7 @@ Result<Survivor::State, StorageError> Survivor::load_state(
     } else if (!store.error().nothing_there) {
         return store.error();
     }
-    const Slot applied{state.globals ? state.globals->applied : 0};
+    const Slot applied{state.globals ? state.globals->slot.number : 0};
     if (log && applied < log->marks.cut) {
         return in(folder, {"the state is at slot " + std::to_string(applied.number) +
                            ", but the log is truncated up to slot " +
@@ -182,7 +182,7 @@ Result<Survivor::Log, StorageError> Survivor::read_log(const std::optional<State
     if (!impl_->log) return impl_->log.error();
     const LogRemains& log = *impl_->log;
     Slot applied = log.marks.cut;
-    if (state) applied = {state->globals ? state->globals->applied : 0};
+    if (state) applied = {state->globals ? state->globals->slot.number : 0};
     try {
         auto durable = log.tables.read_above(applied);
         if (!durable) return in(impl_->folder, durable.error());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <ranges>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -30,6 +31,15 @@ Result<Message> decoded(std::string_view bytes) {
     Result<Message> message(boost::system::in_place_value);
     if (!wire::decode_into(bytes, *message)) message = malformed();
     return message;
+}
+
+bool is_known_at(FormatLevel level, const Entry& entry) {
+    return level >= newest_level || level_of(entry) <= level;
+}
+
+bool decode_batch(std::string_view bytes, wire::Batch& batch) {
+    constexpr std::string_view tag_of_entries = "\xDA\x7F";
+    return bytes.starts_with(tag_of_entries) && wire::decode_into(bytes, batch);
 }
 
 // A forced release has one event for each holder, and they come first. From level 8 there may be so
@@ -119,13 +129,13 @@ Result<RowValue> decoded_access_row(std::string_view bytes) {
 std::string encode(const Entry& entry) { return wire::encoded(entry); }
 
 std::optional<std::string> encode_at(FormatLevel level, const Entry& entry) {
-    if (level_of(entry) > level) return std::nullopt;
+    if (!is_known_at(level, entry)) return std::nullopt;
     return encode(entry);
 }
 
 Result<Entry> decode_entry(std::string_view bytes, FormatLevel level) {
     Result<Entry> entry = decoded<Entry>(bytes);
-    if (entry && level_of(*entry) > level) entry = malformed();
+    if (entry && !is_known_at(level, *entry)) entry = malformed();
     return entry;
 }
 
@@ -141,6 +151,47 @@ std::string with_stamp(std::string_view entry, TimeMs stamp, bool spares_room,
         decltype(wire::Fields{wire::reading_field, wire::spares_room_field, wire::stamp_field});
     const Entry added{.stamp = stamp, .spares_room = spares_room, .reading = reading};
     return wire::written([&added](auto& sink) { Appended::write(sink, added); }, entry);
+}
+
+std::string encode_slot(std::span<const Bytes> entries, TimeMs stamp, bool spares_room,
+                        const std::optional<Reading>& reading) {
+    if (entries.size() == 1) return with_stamp(entries.front(), stamp, spares_room, reading);
+    return wire::encoded(
+        wire::Batch{{entries.begin(), entries.end()}, reading, spares_room, stamp});
+}
+
+bool needs_own_slot(const Command& command) {
+    return std::holds_alternative<ChangeMembers>(command) ||
+           std::holds_alternative<RaiseLevel>(command);
+}
+
+SlotCommands decode_slot(const paxos::Value& value, FormatLevel level) {
+    const std::string_view bytes = value.command.view();
+    wire::Batch batch;
+    const bool is_batch = level >= batch_level && decode_batch(bytes, batch);
+    const auto encoded = is_batch ? std::span(std::as_const(batch.entries)) : std::span(&bytes, 1);
+
+    SlotCommands commands{.entries = std::vector<std::optional<Entry>>(encoded.size())};
+    if (value.is_noop()) return commands;
+    for (auto [text, entry] : std::views::zip(encoded, commands.entries)) {
+        const bool is_valid = wire::decode_into(text, entry.emplace()) &&
+                              is_known_at(level, *entry) &&
+                              !(is_batch && needs_own_slot(entry->command));
+        if (!is_valid) {
+            entry.reset();
+            commands.has_undecodable = true;
+        } else if (is_batch) {
+            entry->stamp = batch.stamp;
+            entry->spares_room = batch.spares_room;
+            entry->reading = batch.reading;
+        }
+    }
+    return commands;
+}
+
+std::size_t command_count(const paxos::Value& value) {
+    wire::Batch batch;
+    return decode_batch(value.command.view(), batch) ? batch.entries.size() : 1;
 }
 
 // ---- Messages -----------------------------------------------------------------------------------
@@ -201,6 +252,8 @@ Result<RowValue> decode_row(Table table, std::string_view bytes) {
             return decoded_row<WriteRecord>(bytes);
         case Table::gaps:
             return decoded_row<HistoryGap>(bytes);
+        case Table::segments:
+            return decoded_row<LogSegment>(bytes);
         case Table::access:
             return decoded_access_row(bytes);
     }

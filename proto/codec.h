@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,24 @@ inline constexpr std::size_t stamp_bytes_max = 48;
 // reading. An entry that has one of the last two already is not given here.
 std::string with_stamp(std::string_view entry, statemachine::TimeMs stamp, bool spares_room = false,
                        const std::optional<statemachine::Reading>& reading = {});
+
+// Returns the value of a slot with these entries, and with the same three fields of the leader.
+// Several entries need level 9, and none of them may need a slot of its own.
+std::string encode_slot(std::span<const Bytes> entries, statemachine::TimeMs stamp,
+                        bool spares_room, const std::optional<statemachine::Reading>& reading);
+// These commands change the rules for later slots, so they cannot be part of a batch.
+bool needs_own_slot(const statemachine::Command& command);
+
+// The content of a slot. Each element takes one revision, and there is at least one.
+struct SlotCommands {
+    // An empty element is a no-op, or a command that cannot be decoded.
+    std::vector<std::optional<statemachine::Entry>> entries{};
+    bool has_undecodable{};
+};
+SlotCommands decode_slot(const paxos::Value& value,
+                         statemachine::FormatLevel level = statemachine::newest_level);
+// Returns the number of those elements without decoding them.
+std::size_t command_count(const paxos::Value& value);
 
 std::string encode(const PeerMessage& message);
 Result<PeerMessage> decode_peer_message(std::string_view bytes);

@@ -482,4 +482,24 @@ inline constexpr auto fields<Entry> = Fields{
     stamp_field,
 };
 
+// From level 9 on, a slot may hold several entries. They are encoded as their origins sent them,
+// and the leader's three fields apply to all. No entry starts with the tag of the first field.
+struct Batch {
+    std::vector<std::string_view> entries{};
+    std::optional<Reading> reading{};
+    bool spares_room{};
+    TimeMs stamp{};
+};
+
+inline bool has_several_entries(const Batch& batch) { return batch.entries.size() > 1; }
+
+template <>
+inline constexpr auto fields<Batch> = Fields{
+    field<2043, &Batch::entries, List<commands_per_slot_max, Text<command_bytes_max, 1>>>,
+    field<2045, &Batch::reading, Optional<Nested>>,
+    field<2046, &Batch::spares_room>,
+    field<2047, &Batch::stamp, Stamp>,
+    check<has_several_entries>,
+};
+
 }  // namespace gavel::proto::wire

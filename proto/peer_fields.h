@@ -70,7 +70,7 @@ inline bool has_table_or_no_key(const RowKey& row) {
 
 template <>
 inline constexpr auto fields<RowKey> = Fields{
-    field<1, &RowKey::table, Enum<Table::gaps>>,
+    field<1, &RowKey::table, Enum<Table::segments>>,
     field<2, &RowKey::key, Text<row_key_bytes_max>>,
     check<has_table_or_no_key>,
 };
@@ -138,6 +138,7 @@ inline constexpr auto fields<ReportForm> = Fields{
     inner_field<7, &ReportForm::report, &MemberReport::lacks_room>,
     inner_field<8, &ReportForm::report, &MemberReport::spares_room>,
     field<9, &ReportForm::health, Optional<Nested>>,
+    inner_field<10, &ReportForm::report, &MemberReport::batched, Number, batch_level>,
     derived<&ReportForm::report, &MemberReport::volume>,
     derived<&ReportForm::report, &MemberReport::needs_snapshot>,
 };

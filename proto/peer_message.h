@@ -95,7 +95,9 @@ struct MemberReport {
     bool lacks_room{};                // In its log: it takes no values for now.
     bool spares_room{};               // Its state's disk has no room for more than there is.
     VolumeState volume{};
-    bool needs_snapshot{};  // It may then be minutes behind, however few slots it lacks.
+    bool needs_snapshot{};    // It may then be minutes behind, however few slots it lacks.
+    std::uint64_t batched{};  // See Globals. Below level 9 it is 0, and is not sent.
+    statemachine::Revision revision() const { return applied + batched; }
     bool operator==(const MemberReport&) const = default;
 };
 

@@ -249,6 +249,13 @@ inline constexpr auto fields<Change> = Fields{
     field<4, &Change::signature, Shared>,
 };
 
+// Level 9. The state machine validates the records when it loads them.
+template <>
+inline constexpr auto fields<LogSegment> = Fields{
+    field<1, &LogSegment::number>,
+    field<2, &LogSegment::records, Text<segment_bytes_max, 1>>,
+};
+
 // Level 8. The pattern is a prefix of this text: a digit for the category, a name, and a zero byte.
 // The digit is "0" for members, "2" for keys or "4" for locks, plus one if the name has a slash.
 template <>
@@ -349,7 +356,7 @@ struct LevelAboveFirst : UpTo<newest_level> {
 
 template <>
 inline constexpr auto fields<Globals> = Fields{
-    field<1, &Globals::applied>,
+    inner_field<1, &Globals::slot, &Slot::number>,
     field<2, &Globals::time>,
     field<3, &Globals::leader_start>,
     field<4, &Globals::alpha>,
@@ -377,6 +384,10 @@ inline constexpr auto fields<Globals> = Fields{
                 one_holder_level>,
     field<30, &Globals::member_keys, List<unlimited>, one_holder_level>,
     field<31, &Globals::request_windows, List<unlimited>, request_window_level>,
+    field<32, &Globals::batched, Number, batch_level>,
+    field<33, &Globals::next_segment, Number, change_log_level>,
+    field<34, &Globals::open_segment, Text<Limits{}.segment_bytes>, change_log_level>,
+    field<35, &Globals::erased_at, Number, change_log_level>,
 };
 
 }  // namespace gavel::proto::wire

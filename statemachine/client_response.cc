@@ -92,11 +92,11 @@ ClientResponse client_response(const Machine& state, const Command& command,
         return {prefer_held_lock(state, command, applied.outcome), applied.revision, false};
     if (!applied.repeated) return {applied.outcome, applied.revision, false};
     if (auto superseding = superseding_outcome(state, command, applied.outcome)) {
-        return {*std::move(superseding), state.applied(), true};
+        return {*std::move(superseding), state.revision(), true};
     }
     // A waiter was granted its lock after the revision of its request, and holds it now.
     const bool holds = std::holds_alternative<LockGranted>(applied.outcome);
-    return {applied.outcome, holds ? state.applied() : applied.revision, false};
+    return {applied.outcome, holds ? state.revision() : applied.revision, false};
 }
 
 }  // namespace gavel::statemachine

@@ -60,15 +60,17 @@ struct Limits {
     // From level 8 on (statemachine/retention/): the older part of the watch history, and the gaps
     // of each of the two histories.
     std::uint64_t retained_history_bytes = 16ULL << 20;
-    std::int64_t retained_history_ms = 3'600'000;
+    std::int64_t retained_history_ms = 3'600'000;  // Only at level 8.
     std::size_t history_gaps = 2'048;
     // From level 8 on. With access control, operators may exceed `sessions`, `locks_held`,
     // `waiters`, `tokens` and the number of lock-delays by the reserve.
     std::size_t operator_reserve = 1'024;
     std::size_t issuers = 64;
+    // From level 9 on. With its header, a segment of the change log fits an allocation of 64 KiB.
+    std::size_t segment_bytes = (64 << 10) - 8;
 };
 
-// The oldest versions of keys that a command removes if it is marked with Entry::spares_room.
+// Below level 9, a command that is marked with Entry::spares_room removes so many versions of keys.
 inline constexpr std::size_t versions_shed_per_command = 64;
 
 // Bounds of single fields, of lists and of whole commands. Whatever lets something in (the API, the
@@ -113,5 +115,8 @@ inline constexpr std::int64_t sign_in_ttl_ms_max = 24LL * 3600 * 1000;
 inline constexpr std::int64_t rotation_grace_ms_max = 24LL * 3600 * 1000;
 // Encoded: a value of the largest size and what goes with it.
 inline constexpr std::size_t command_bytes_max = value_bytes_max + (64 << 10);
+// A segment of the change log is larger than Limits::segment_bytes only if it has a single record.
+inline constexpr std::size_t segment_bytes_max = value_bytes_max + (64 << 10);
+inline constexpr std::size_t commands_per_slot_max = 256;
 
 }  // namespace gavel::statemachine

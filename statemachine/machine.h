@@ -13,6 +13,7 @@
 
 #include "base/result.h"
 #include "statemachine/commands.h"
+#include "statemachine/history/changes.h"
 #include "statemachine/keys/key_view.h"
 #include "statemachine/keys/past.h"
 #include "statemachine/limits.h"
@@ -29,7 +30,7 @@ struct AccessState;
 class PreparedRows;
 class Rights;
 
-// What executing one slot did.
+// What executing one command did.
 struct Applied {
     RequestId request{};  // Whose command it was; all zero for a no-op.
     Revision revision{};  // Of the first execution, when this was a repeat.
@@ -57,10 +58,13 @@ public:
     Machine(Machine&&) noexcept;
     Machine& operator=(Machine&&) noexcept;
 
-    // Executes the command in `slot`, which must be applied() + 1.
-    Applied apply(Revision slot, const Entry& entry);
-    // A no-op: only the applied slot moves.
-    void apply_noop(Revision slot);
+    // Executes a command at the next revision. `slot` is the next one, or the current one again for
+    // the later commands of a batch. A state is stored and compared only between slots.
+    Applied apply(Slot slot, const Entry& entry);
+    // The same for a no-op, which changes nothing else.
+    void apply_noop(Slot slot);
+    // Makes the execution of these commands faster, and changes nothing.
+    void prefetch(std::span<const std::optional<Entry>> entries) const;
 
     // Restores a state from its rows, in any order (sorted by key is fastest), then its globals.
     // False from finish_load: the rows' hash differs from what the globals say, or no commands can
@@ -70,7 +74,8 @@ public:
     [[nodiscard]] bool finish_load(const Globals& globals);
 
     const Globals& globals() const;
-    Revision applied() const { return globals().applied; }
+    Slot slot() const { return globals().slot; }
+    Revision revision() const { return globals().revision(); }
     // Of everything replicated; equal at equal applied slots on all members.
     std::uint64_t hash() const;
     // The estimate covers every row, and is current also while a state is being loaded.
@@ -151,8 +156,8 @@ public:
     // an acquire are contended by the time it is executed.
     std::uint64_t cost_of(const Command& command, const Caller& caller = {}) const;
     std::uint64_t contended_cost_of(const Command& command) const;
-    // What keys were at a revision, which is not above applied(). A list looks at so many names and
-    // no more, and may end before `limit` is reached.
+    // What keys were at a revision, which is not above revision(). A list looks at so many names
+    // and no more, and may end before `limit` is reached.
     KeyAt key_at(std::string_view key, Revision revision) const;
     KeysAt keys_at(std::string_view prefix, std::string_view after, std::size_t limit,
                    Revision revision) const;
@@ -175,8 +180,8 @@ public:
     std::optional<TimeMs> next_key_expiry() const;
     std::size_t version_count() const;
     std::uint64_t version_bytes() const;
-    // About how many versions have to be shed to free this many of version_bytes().
-    std::size_t count_oldest_versions(std::uint64_t bytes) const;
+    // Estimates how many slots with Entry::spares_room free this many of version_bytes().
+    std::size_t slots_to_shed(std::uint64_t bytes) const;
     // By prefix.
     std::vector<Ptr<Schema>> schemas() const;
     // That of everything first; then by prefix.
@@ -185,8 +190,9 @@ public:
     // since >= globals().history_floor. For one name or prefix, history_floor() may be lower.
     std::vector<Ptr<Change>> history(Revision since, std::size_t limit) const;
     Revision history_floor(const Subject& subject, bool is_prefix) const;
-    // Those below `before`, newest first. They are complete as for history().
-    std::vector<Ptr<Change>> history_before(Revision before, std::size_t limit) const;
+    // See History for these two.
+    ChangePage changes_after(Revision after, Selectors selectors, PageSize size) const;
+    void visit_notable_events(Selectors selectors, const EventVisitor& visit) const;
 
 private:
     class Impl;

@@ -245,8 +245,7 @@ void Members::found(std::vector<Member> members) {
     globals_.epochs.push_back({.number = 1, .first_slot = 1, .members = std::move(members)});
 }
 
-Outcome Members::change(Revision slot, const ChangeMembers& command,
-                        std::vector<EventBody>& events) {
+Outcome Members::change(Slot slot, const ChangeMembers& command, std::vector<EventBody>& events) {
     const Epoch& newest = globals_.epochs.back();
     const bool unbound = command.based_on == 0 && only_adds(command);
     if (!unbound && command.based_on != newest.number) return EpochMismatch{newest.number};
@@ -274,7 +273,7 @@ Outcome Members::change(Revision slot, const ChangeMembers& command,
         return MembersRefused{Reason::too_many_pending};
     }
     Epoch next{.number = newest.number + 1,
-               .first_slot = slot + globals_.alpha,
+               .first_slot = slot.number + globals_.alpha,
                .members = std::move(draft.members())};
     for (const Member& member : newest.members) {
         if (find(next.members, member.id) != next.members.end()) continue;
@@ -309,7 +308,7 @@ void Members::pin(const PinMembers& command) {
 void Members::forget_the_past() {
     auto& epochs = globals_.epochs;
     const auto governs_next = [&](const Epoch& after) {
-        return after.first_slot <= globals_.applied + 1;
+        return after.first_slot <= globals_.slot.number + 1;
     };
     while (epochs.size() > 1 && governs_next(epochs[1])) epochs.erase(epochs.begin());
 }
@@ -321,7 +320,7 @@ bool Members::is_gone(MemberNumber member) const {
 
 const char* Members::broken_claim() const {
     const auto& epochs = globals_.epochs;
-    const Revision next = globals_.applied + 1;
+    const std::uint64_t next = globals_.slot.number + 1;
     if (epochs.empty() || epochs.front().first_slot > next) return "an epoch governs the next slot";
     if (epochs.size() > 1 && epochs[1].first_slot <= next) {
         return "what governs no open slot is forgotten";
@@ -333,7 +332,7 @@ const char* Members::broken_claim() const {
         if (!follows(epochs[i - 1], epochs[i])) return "epochs follow each other";
     }
     for (const Epoch& epoch : epochs) {
-        if (epoch.first_slot > globals_.applied + globals_.alpha) {
+        if (epoch.first_slot > globals_.slot.number + globals_.alpha) {
             return "no epoch is known beyond the window";
         }
         for (const Member& member : epoch.members) {

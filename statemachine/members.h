@@ -19,7 +19,7 @@ public:
     void found(std::vector<Member> members);
 
     // What those who watch the members are told goes to `events`.
-    Outcome change(Revision slot, const ChangeMembers& command, std::vector<EventBody>& events);
+    Outcome change(Slot slot, const ChangeMembers& command, std::vector<EventBody>& events);
     void pin(const PinMembers& command);
     // Epochs that govern no slot after the applied one are forgotten.
     void forget_the_past();

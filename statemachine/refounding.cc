@@ -78,7 +78,7 @@ void let_all_lapse(Machine& machine) {
     ExpireSessions all{.sessions = {}, .leader_start = machine.globals().leader_start};
     for (const auto& [id, session] : machine.sessions()) all.sessions.push_back(id);
     for (const auto& [id, session] : machine.ending_sessions()) all.sessions.push_back(id);
-    machine.apply(machine.applied() + 1, {.command = std::move(all)});
+    machine.apply(machine.slot().next(), {.command = std::move(all)});
     invariant(machine.sessions().empty() && machine.ending_sessions().empty(),
               "a new cluster begins without sessions");
 }
@@ -86,7 +86,7 @@ void let_all_lapse(Machine& machine) {
 }  // namespace
 
 Refounding refound(const Machine& old, Revision base, Member founder, OldAccess access) {
-    invariant(base > old.applied(), "a new cluster begins beyond the old one");
+    invariant(base > old.revision(), "a new cluster begins beyond the old one");
     invariant(founder.id >= old.globals().next_member, "a member's number is never used again");
 
     std::vector<Row> rows = old.rows();
@@ -99,7 +99,8 @@ Refounding refound(const Machine& old, Revision base, Member founder, OldAccess 
     Globals globals = old.globals();
     globals.rows_hash = sum_of_hashes(rows);
     globals.history_floor = base - 1;
-    globals.applied = base - 1;
+    globals.slot = {base - 1};
+    globals.batched = 0;
     globals.reading = {};  // Ballots begin anew.
     globals.request_windows.clear();
     remove_members(globals.epochs, base + 1, old.limits().removed_members, globals.removed);
@@ -135,8 +136,9 @@ DurationMs safe_lock_pause(const Machine& old) {
 }
 
 void succeed(Globals& fresh, std::uint32_t fingerprint, DurationMs pause) {
-    // The state has no sessions, so the upgrade changes no row.
-    initialise_new_globals(fresh, newest_level, fresh.applied);
+    // The state has no sessions, so the upgrade changes no row. The first command converts the
+    // history.
+    initialise_new_globals(fresh, newest_level, fresh.revision());
     fresh.level = newest_level;
     fresh.inherited_fingerprint = fingerprint;
     fresh.locks_paused_until = pause > 0 ? fresh.elapsed + pause : 0;

@@ -182,7 +182,7 @@ struct MemberEvent {
     Change change{};
     Role role{};  // From then on; of one that was removed, until then.
     std::uint64_t epoch{};
-    Revision first_slot{};
+    std::uint64_t first_slot{};
     bool operator==(const MemberEvent&) const = default;
 };
 using EventBody = std::variant<KeyPutEvent, KeyDeletedEvent, LockEvent, MemberEvent>;
@@ -211,6 +211,13 @@ struct Change {
     TimeMs at{};
     std::vector<Event> events{};
     Ptr<Signature> signature{};  // Null: nobody signed, or no event needs it.
+};
+
+// Consecutive records of the change log (statemachine/history/log_record.h); from level 9 on.
+struct LogSegment {
+    std::uint64_t number{};  // A later segment has a higher one.
+    Bytes records{};
+    bool operator==(const LogSegment&) const = default;
 };
 
 // Entries of a history up to `through` may have been discarded for the names that start with
@@ -283,7 +290,7 @@ struct Quota {
 struct RemovedMember {
     MemberNumber id{};
     std::string name{};
-    Revision first_slot{};  // From here on it was no member.
+    std::uint64_t first_slot{};  // From here on it was no member.
     // From level 2 on: where it is called on, and since when by the age clock.
     std::string peer_address{};
     TimeMs left_at{};
@@ -321,13 +328,13 @@ struct RequestWindow {
 
 // What belongs to no row: written with every commit of rows, in the same transaction.
 struct Globals {
-    Revision applied{};
+    Slot slot{};    // The latest one that was executed.
     TimeMs time{};  // The date of the latest command.
     Revision leader_start{};
     // When the first leader started: tells a cluster from one made before from the same list.
     TimeMs founded_at{};
     std::uint64_t alpha{};
-    std::vector<Epoch> epochs{};  // Those that govern slots above `applied`, pending ones included.
+    std::vector<Epoch> epochs{};  // Those that govern slots above `slot`, pending ones included.
     MemberNumber next_member{};   // Every id below it was given out.
     std::vector<RemovedMember> removed{};  // The latest Limits::removed_members, oldest first.
     Revision history_floor{};              // Every change above it is in the history.
@@ -355,6 +362,17 @@ struct Globals {
     LongestLeases longest_leases{};
     std::vector<MemberKey> member_keys{};          // From level 9 on. The oldest is first.
     std::vector<RequestWindow> request_windows{};  // From level 9 on.
+    // From level 9 on. Counts the commands that were not the first of their slot.
+    std::uint64_t batched{};
+    // From level 9 on: the number and the records of the change log's last segment. The number is 0
+    // until the history has been moved into that log.
+    std::uint64_t next_segment{};
+    std::string open_segment{};
+    // From level 9 on: the latest erasure of a key's history. Older copies of the state on disk may
+    // still hold the erased values.
+    Revision erased_at{};
+
+    Revision revision() const { return slot.number + batched; }
     bool operator==(const Globals&) const = default;
 };
 
@@ -373,11 +391,13 @@ enum class Table : std::uint8_t {
     access = 12,
     delays = 13,
     writes = 14,
-    gaps = 15
+    gaps = 15,
+    segments = 16
 };
 
 // Names a row. Keys have at most row_key_bytes_max bytes, and are ordered bytewise:
 //   sessions, history   8 bytes, big-endian id or revision
+//   segments            8 bytes, big-endian number
 //   locks, keys, delays the name
 //   waiters             8 bytes, big-endian place, and the lock's name
 //   requests            2 bytes member, 8 bytes number modulo the window, big-endian
@@ -398,11 +418,11 @@ struct RowKey {
 };
 
 // monostate: the row is gone.
-using RowValue =
-    std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>, Ptr<Change>,
-                 Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>, Ptr<PastVersion>,
-                 Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>, Ptr<Policy>, Ptr<Identity>,
-                 Ptr<AccessToken>, Ptr<KeyDelay>, Ptr<WriteRecord>, Ptr<HistoryGap>, Ptr<Issuer>>;
+using RowValue = std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>,
+                              Ptr<Change>, Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>,
+                              Ptr<PastVersion>, Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>,
+                              Ptr<Policy>, Ptr<Identity>, Ptr<AccessToken>, Ptr<KeyDelay>,
+                              Ptr<WriteRecord>, Ptr<HistoryGap>, Ptr<Issuer>, Ptr<LogSegment>>;
 
 struct Row {
     Row() = default;

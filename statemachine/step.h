@@ -26,6 +26,7 @@ struct Step {
     FormatLevel level = first_level;
     TimeMs time{};       // Dates what it does.
     TimeMs age_clock{};  // Ages it.
+    bool is_first_in_slot = true;
     bool spares_room{};  // What would add to the state is refused.
     Rows& rows;
     UsageLedger* usage{};  // This may be null only in a step that involves no session.
@@ -48,7 +49,7 @@ struct Step {
     bool are_locks_paused{};
     bool is_preview{};           // Changes of keys are reported as events, but not made.
     DurationMs longest_lease{};  // The longest TTL plus lock-delay of the locks that it granted.
-    std::string signer{};  // identity_name() of the command, for what follows from it.
+    std::string signer{};        // identity_name() of the command, for what follows from it.
 
     void record_lease_of(const Session& holder) {
         longest_lease = std::max(longest_lease, holder.ttl + holder.lock_delay);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <string_view>
 #include <variant>
@@ -13,6 +14,7 @@ struct Subject {
     enum class Kind : std::uint8_t { member, key, lock };
     Kind kind{};
     std::string_view name{};
+    auto operator<=>(const Subject&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 inline Subject subject_of(const EventBody& body) {

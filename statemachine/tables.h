@@ -1,15 +1,17 @@
 #pragma once
 
+#include <optional>
+
 #include "statemachine/access/registry.h"
 #include "statemachine/access/revocation.h"
 #include "statemachine/consul/key_delays.h"
-#include "statemachine/history.h"
+#include "statemachine/history/change_log.h"
 #include "statemachine/keys/keys.h"
 #include "statemachine/keys/quotas.h"
 #include "statemachine/keys/schemas.h"
 #include "statemachine/keys/timeline.h"
 #include "statemachine/keys/transaction.h"
-#include "statemachine/keys/versions.h"
+#include "statemachine/legacy/histories.h"
 #include "statemachine/limits.h"
 #include "statemachine/locks/locks.h"
 #include "statemachine/members.h"
@@ -22,7 +24,7 @@ namespace gavel::statemachine {
 
 // The parts of the state that commands read and change. Machine owns them.
 struct Tables {
-    explicit Tables(const Limits& given) : limits(given) {}
+    explicit Tables(const Limits& given) : limits(given) { history = &*old_histories; }
     Tables(const Tables&) = delete;  // The tables refer to the limits and to each other.
     Tables& operator=(const Tables&) = delete;
 
@@ -32,14 +34,16 @@ struct Tables {
     Quotas quotas{limits};
     Sessions sessions{limits, quotas};
     Locks locks{limits, globals, sessions};
-    Versions versions{limits};
     Schemas schemas{limits};
     ListPins pins;
-    Keys keys{limits, sessions, versions, pins, quotas, schemas};
-    Timeline timeline{limits, keys, versions};
+    History* history = nullptr;  // This is one of the two below.
+    Keys keys{limits, sessions, history, pins, quotas, schemas};
+    Gaps gaps{limits.history_gaps};
+    std::optional<legacy::Histories> old_histories{std::in_place, limits, gaps, keys};
+    ChangeLog change_log{limits, globals, gaps, keys};
+    Timeline timeline{limits, keys, history};
     Transaction transaction{keys, locks, sessions};
     KeyDelays delays;
-    History history{limits};
     AccessRegistry registry{limits};
     SessionCleanup cleanup{limits, sessions, locks, keys, delays};
     AccessEnforcer enforcer{registry, sessions, locks, keys, cleanup};

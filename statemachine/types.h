@@ -8,11 +8,13 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/slot.h"
 #include "statemachine/levels.h"
 
 namespace gavel::statemachine {
 
-// The slot of the command that made a change: strictly increasing, not consecutive. 0 is "never".
+// Numbers the commands in the order of their execution. A change has the revision of its command,
+// so those of changes increase, but are not consecutive. 0 is "never".
 using Revision = std::uint64_t;
 
 // The revision of the command that granted a lock: over successive grants of one lock, and over
@@ -107,7 +109,7 @@ struct QuotaBounds {
 // A membership and the first slot it governs (what slot i leaves governs slot i+alpha).
 struct Epoch {
     std::uint64_t number{};
-    Revision first_slot{};
+    std::uint64_t first_slot{};
     std::vector<Member> members{};  // Ordered by id.
 
     bool operator==(const Epoch&) const = default;

@@ -94,8 +94,13 @@ void serve_catalog(const CallPtr& call, const ReadParameters& read_params,
                             .realm = statemachine::Realm::members,
                             .verbs = statemachine::verb::read},
          .indexes =
-             [](const statemachine::Machine& state) {
-                 const auto index = index_of_members(state.globals().epochs);
+             [call](const statemachine::Machine& state) {
+                 // A list's index is at least the revision of the caller's rights. That may be far
+                 // above every slot, so each epoch must also raise the index beyond it.
+                 const auto& epochs = state.globals().epochs;
+                 const auto rights = rights_in(state, call->auth);
+                 const auto index =
+                     std::max(index_of_members(epochs), rights->revision() + epochs.back().number);
                  return Indexes{index, index};
              },
          .read_result = [responder = std::move(responder)](

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cctype>
 #include <charconv>
 #include <cstring>
@@ -45,13 +46,31 @@ constexpr auto spellings = [] {
     return all;
 }();
 
+// Returns the start of the text up to the first byte that must be escaped in a string, or that is
+// `also`. The compiler tests each block with a few vector instructions.
+std::string_view plain_start(std::string_view text, char also = '"') {
+    constexpr std::size_t block = 16;
+    const auto is_special = [also](char c) {
+        return (c == '"') | (c == '\\') | (c == also) | (static_cast<unsigned char>(c) < 0x20);
+    };
+    std::size_t size = 0;
+    for (; size + block <= text.size(); size += block) {
+        std::array<std::uint8_t, block> found{};
+        for (std::size_t at = 0; at < block; ++at) found[at] = is_special(text[size + at]) ? 1 : 0;
+        if (std::bit_cast<std::array<std::uint64_t, 2>>(found) != std::array<std::uint64_t, 2>{})
+            break;
+    }
+    while (size < text.size() && !is_special(text[size])) ++size;
+    return text.substr(0, size);
+}
+
 void append_escaped(std::string& out, std::string_view text) {
+    const std::string_view plain = plain_start(text, '\x7F');
+    out += plain;
+    text.remove_prefix(plain.size());
+    if (text.empty()) return;
     std::size_t size = 0;
     for (const char c : text) size += spellings[static_cast<unsigned char>(c)].size;
-    if (size == text.size()) {
-        out += text;
-        return;
-    }
     // Each spelling is copied whole, and the next one writes over what is too much.
     const std::size_t end = out.size() + size;
     out.resize(end + sizeof(Spelling));
@@ -188,18 +207,13 @@ private:
 
     bool string(std::string* into) {
         if (!take('"')) return false;
-        while (at_ < text_.size()) {
-            const char c = text_[at_];
-            if (static_cast<unsigned char>(c) < 0x20) return false;
-            ++at_;
-            if (c == '"') return true;
-            if (c == '\\') {
-                if (!escape(into)) return false;
-            } else if (into != nullptr) {
-                *into += c;
-            }
+        for (;;) {
+            const std::string_view plain = plain_start(text_.substr(at_));
+            if (into != nullptr) *into += plain;
+            at_ += plain.size();
+            if (take('"')) return true;
+            if (!take('\\') || !escape(into)) return false;
         }
-        return false;
     }
 
     bool escape(std::string* into) {

@@ -88,7 +88,7 @@ private:
     bool was_last_{};
 };
 
-void copy(const CallPtr& call, statemachine::Revision least, std::chrono::milliseconds timeout,
+void copy(const CallPtr& call, Slot least, std::chrono::milliseconds timeout,
           std::shared_ptr<void> place) {
     auto& mailbox = call->services.mailbox;
     call->services.gateway.backup(
@@ -111,14 +111,12 @@ void get_backup(const CallPtr& call) {
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     const bool needs_read = !options->stale || options->min_revision != 0;
-    const auto applied_of = [](const statemachine::Machine& state) { return state.applied(); };
+    const auto slot_of = [](const statemachine::Machine& state) { return state.slot(); };
     if (call->request.method == Method::head) {
         // It needs a leader where GET does, but makes no copy.
         if (!needs_read) return call->respond(head());
-        return query(call, *options, applied_of,
-                     [](const CallPtr& back, statemachine::Revision, std::uint64_t) {
-                         back->respond(head());
-                     });
+        return query(call, *options, slot_of,
+                     [](const CallPtr& back, Slot, std::uint64_t) { back->respond(head()); });
     }
     // The CLI verifies the digest, so it also notices a cut download behind an HTTP/1.0 proxy.
     const std::string* agent = call->request.header("user-agent");
@@ -127,14 +125,13 @@ void get_backup(const CallPtr& call) {
                               "a backup requires HTTP/1.1, because HTTP/1.0 cannot report a cut "
                               "download; with nginx, set proxy_http_version 1.1"});
     }
-    auto slot = take_slot(*call);
-    if (!slot) return respond(call, slot.error());
-    RequestSlot place = *std::move(slot);
-    if (!needs_read) return copy(call, 0, options->timeout, std::move(place));
-    query(call, *options, applied_of,
-          [place, timeout = options->timeout](const CallPtr& back, statemachine::Revision applied,
-                                              std::uint64_t) {
-              copy(back, applied, timeout, place);
+    auto taken = take_slot(*call);
+    if (!taken) return respond(call, taken.error());
+    RequestSlot place = *std::move(taken);
+    if (!needs_read) return copy(call, {}, options->timeout, std::move(place));
+    query(call, *options, slot_of,
+          [place, timeout = options->timeout](const CallPtr& back, Slot slot, std::uint64_t) {
+              copy(back, slot, timeout, place);
           });
 }
 

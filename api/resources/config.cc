@@ -242,7 +242,7 @@ void get_past_key(const CallPtr& call, const core::ReadOptions& options, KeyCond
         call, options,
         [call, revision, conditions = std::move(conditions)](const Machine& state) {
             return KeyAsked{state.key_at(call->name, revision),
-                            state.key_changes(call->name, revision, 0).oldest, state.applied(),
+                            state.key_changes(call->name, revision, 0).oldest, state.revision(),
                             conditions};
         },
         [revision](const Call& back, const KeyAsked& asked) {

@@ -47,7 +47,7 @@ struct Changes {
 Changes take_changes(const Machine& state, const std::string& key, std::optional<Revision> before,
                      std::size_t limit) {
     constexpr Revision now = std::numeric_limits<Revision>::max();
-    Changes taken{state.key_changes(key, before.value_or(now), limit), state.applied()};
+    Changes taken{state.key_changes(key, before.value_or(now), limit), state.revision()};
     if (before) {
         const auto last = state.key_changes(key, *before + 1, 1).changes;
         taken.is_foreign =
@@ -127,24 +127,23 @@ void list_changes(const CallPtr& call, const std::string& key) {
             history_permission(key, statemachine::Permission::Kind::name, *before - 1));
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
-    reach(call, *options, before.value_or(0),
-          [key, before, limit = paging.limit, keys_only](const CallPtr& back,
-                                                         const core::ReadOptions& reached) {
-              read(
-                  back, reached,
-                  [back, key, before, limit, keys_only](const Machine& state) {
-                      Changes taken = take_changes(state, key, before, limit);
-                      taken.keys_only = keys_only;
-                      const Revision floor =
-                          rights_in(state, back->auth)->readable_from(key, false);
-                      if (floor != 0) keep_readable(state, key, floor, taken);
-                      return taken;
-                  },
-                  [key](const Call& page, const Changes& changes) {
-                      return mark_partial_if(changes.is_partial,
-                                             render_changes(page, key, changes));
-                  });
-          });
+    reach(
+        call, *options, before.value_or(0),
+        [key, before, limit = paging.limit, keys_only](const CallPtr& back,
+                                                       const core::ReadOptions& reached) {
+            read(
+                back, reached,
+                [back, key, before, limit, keys_only](const Machine& state) {
+                    Changes taken = take_changes(state, key, before, limit);
+                    taken.keys_only = keys_only;
+                    const Revision floor = rights_in(state, back->auth)->readable_from(key, false);
+                    if (floor != 0) keep_readable(state, key, floor, taken);
+                    return taken;
+                },
+                [key](const Call& page, const Changes& changes) {
+                    return mark_partial_if(changes.is_partial, render_changes(page, key, changes));
+                });
+        });
 }
 
 struct Pair {
@@ -214,10 +213,10 @@ void compare(const CallPtr& call, const std::string& key) {
     read(
         call,
         [key, from, to](const Machine& state) {
-            const auto end = to.value_or(state.applied());
+            const auto end = to.value_or(state.revision());
             const KeyChanges known = state.key_changes(key, 0, 0);
             return Pair{state.key_at(key, from), state.key_at(key, end), from, end, known.oldest,
-                        state.applied(),         known.remembered};
+                        state.revision(),        known.remembered};
         },
         [key](const Call& back, const Pair& pair) { return render_difference(back, key, pair); });
 }

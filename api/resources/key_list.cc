@@ -57,7 +57,7 @@ KeysAt keys_of_range(const Machine& state, const statemachine::NameRange& range,
         auto [value, is_known] = state.key_at(range.text, revision);
         if (!is_known) found.forgotten = {range.text, state.key_changes(range.text, 0, 0).oldest};
         if (value != nullptr) found.keys.push_back(std::move(value));
-    } else if (revision < state.applied()) {
+    } else if (revision < state.revision()) {
         return state.keys_at(range.text, after, limit, revision);
     } else {
         found.keys = state.keys(range.text, after, limit + 1);
@@ -100,8 +100,8 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
                    const statemachine::Rights& rights) {
     using statemachine::Realm;
     namespace verb = statemachine::verb;
-    Listed listed{.revision = asked.page.revision.value_or(state.applied()),
-                  .applied = state.applied(),
+    Listed listed{.revision = asked.page.revision.value_or(state.revision()),
+                  .applied = state.revision(),
                   .keys_only = asked.keys_only};
     const auto scope = rights.scope(Realm::config, verb::read, asked.prefix);
     listed.is_partial = !rights.allows_all(Realm::config, verb::read, asked.prefix);

@@ -13,16 +13,8 @@ namespace gavel::api {
 namespace {
 
 using statemachine::Event;
-using statemachine::LockEvent;
 using statemachine::Machine;
 using statemachine::Revision;
-
-// Locks are acquired and released all the time, so those events are left out.
-bool is_routine(const Event& event) {
-    const auto* lock = std::get_if<LockEvent>(&event.body);
-    return lock != nullptr && (lock->change == LockEvent::Change::acquired ||
-                               lock->change == LockEvent::Change::released);
-}
 
 struct RecentEvents {
     std::vector<Event> events{};
@@ -38,25 +30,17 @@ struct RecentEvents {
 
 RecentEvents read_recent_events(const Machine& state, const statemachine::Rights& rights,
                                 std::size_t limit) {
-    constexpr std::size_t batch_size = 256;
     const core::WatchFilter readable = readable_part(match_all_filter(), rights);
     RecentEvents latest{
         .floor = std::max(readable.history_floor(state), readable_from(readable, rights)),
         .is_partial = readable != match_all_filter()};
-    auto changes = state.history_before(state.applied() + 1, batch_size);
-    for (; !changes.empty(); changes = state.history_before(changes.back()->revision, batch_size)) {
-        for (const auto& change : changes) {
-            for (auto event = change->events.rbegin(); event != change->events.rend(); ++event) {
-                if (is_routine(*event) || !readable.matches(event->body)) continue;
-                const auto [kind, name] = statemachine::subject_of(event->body);
-                if (kind == statemachine::Subject::Kind::key &&
-                    event->revision <= rights.readable_from(name, false))
-                    continue;
-                latest.events.push_back(*event);
-                if (latest.events.size() == limit) return latest;
-            }
-        }
-    }
+    state.visit_notable_events(readable.selectors(), [&](const Event& event) {
+        const auto [kind, name] = statemachine::subject_of(event.body);
+        const bool precedes_grant = kind == statemachine::Subject::Kind::key &&
+                                    event.revision <= rights.readable_from(name, false);
+        if (readable.matches(event.body) && !precedes_grant) latest.events.push_back(event);
+        return latest.events.size() < limit;
+    });
     return latest;
 }
 

@@ -15,6 +15,7 @@
 #include "api/resources/resources.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
+#include "statemachine/levels.h"
 #include "statemachine/limits.h"
 #include "statemachine/locks/holder_limit.h"
 
@@ -28,6 +29,9 @@ using Wanted = statemachine::AcquireLocks::Wanted;
 
 constexpr milliseconds leave_after_min = std::chrono::seconds(1);
 constexpr milliseconds leave_after_max = std::chrono::minutes(10);
+// With Queue-For, the wait lasts one TTL, so the client must get its session well before.
+constexpr milliseconds queue_for_max{500};
+constexpr milliseconds queued_leave_after = std::chrono::seconds(2);
 
 // A lock as a body asks for it; the mode may follow from the limit.
 struct LockWish {
@@ -182,10 +186,76 @@ milliseconds default_leave_after(const Call& call) {
     return may_return ? std::chrono::seconds(10) : milliseconds(1);
 }
 
+// Returns the value of Queue-For, or 0 if the header does not apply. Members before 0.4.0
+// ignore it, which they would not do with the prefix "Gavel-". It applies only once they are gone,
+// because their leader would not start the TTL of a waiter that has learnt its session.
+Result<milliseconds, Problem> parse_queue_for(const Call& call, bool is_try_with_ttl) {
+    const auto* header = call.request.header("queue-for");
+    if (header == nullptr) return milliseconds(0);
+    const auto time = parse_duration(*header);
+    if (!time)
+        return Problem{ProblemCode::bad_header, "Queue-For must be a duration, such as 250ms"};
+    const bool is_supported = call.services.gateway.level() >= statemachine::one_holder_level;
+    return is_supported && is_try_with_ttl ? std::min(*time, queue_for_max) : milliseconds(0);
+}
+
+// `session` is the one that the request named, or 0.
+template <class WriteWhat>
+void respond_to_acquire(const CallPtr& call, const core::Executed& executed, SessionId session,
+                        const WriteWhat& write_what) {
+    static_assert(fields_of<statemachine::LockGranted> == 4);
+    JsonWriter json;
+    if (const auto* queued = std::get_if<statemachine::LockQueued>(&executed.outcome)) {
+        call->asks_to_wait = true;
+        json.open('{').flag("held", false).text("session", session_id(queued->session));
+        json.number("position", queued->position);
+        return call->respond(json_response(202, json.close('}').take()));
+    }
+    const auto* granted = std::get_if<statemachine::LockGranted>(&executed.outcome);
+    if (granted == nullptr) return respond(call, refusal(*call, executed));
+    // A session is older than its first grant only if the acquire had to wait.
+    if (granted->session != 0 && granted->session != granted->token) call->asks_to_wait = true;
+    json.open('{').flag("held", true);
+    write_what(json, *call);
+    json.number("token", granted->token);
+    json.text("session", session_id(session != 0 ? session : granted->session));
+    json.text("since", format_time(granted->since));
+    auto response = json_response(granted->fresh ? 201 : 200, json.close('}').take());
+    response.applied = std::max(executed.applied, granted->token);
+    call->respond(std::move(response));
+}
+
+// Serves an acquire with Queue-For. If a limit forbids the wait, it is a plain try.
+template <class Command>
+void queue_if_possible(const CallPtr& call, Command attempt, Finish finish) {
+    auto slot = take_slot(*call);
+    if (!slot) return execute(call, std::move(attempt), std::move(finish));
+    call->waiting = *std::move(slot);
+    Command waiting = attempt;
+    waiting.wait = std::min(attempt.ttl, call->services.options.wait_max.count());
+    if (waiting.leave_after == 0) waiting.leave_after = queued_leave_after.count();
+    execute(call, std::move(waiting),
+            [attempt = std::move(attempt), finish = std::move(finish)](
+                const CallPtr& back, const core::Executed& executed) {
+                if (!std::holds_alternative<statemachine::LimitReached>(executed.outcome))
+                    return finish(back, executed);
+                submit_once(back, attempt, finish);
+            });
+}
+
 // Answers an acquire, which may have to wait for as long as a place among those who wait is kept.
 template <class Command, class WriteWhat>
-void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) {
-    static_assert(fields_of<statemachine::LockGranted> == 4);
+void answer_acquire(const CallPtr& call, Command command, const WriteWhat& write_what) {
+    const auto queue_for = parse_queue_for(*call, command.session == 0 && command.wait == 0);
+    if (!queue_for) return respond(call, queue_for.error());
+    Finish finish = [session = command.session, write_what](const CallPtr& back,
+                                                            const core::Executed& executed) {
+        respond_to_acquire(back, executed, session, write_what);
+    };
+    if (queue_for->count() > 0) {
+        call->queue_for = *queue_for;
+        return queue_if_possible(call, std::move(command), std::move(finish));
+    }
     if (command.wait > 0) {
         call->asks_to_wait = true;
         auto slot = take_slot(*call);
@@ -194,21 +264,7 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
         if (command.session == 0 && command.leave_after == 0)
             command.leave_after = default_leave_after(*call).count();
     }
-    const auto session = command.session;
-    execute(call, std::move(command),
-            [session, write_what](const CallPtr& back, const core::Executed& executed) {
-                const auto* granted = std::get_if<statemachine::LockGranted>(&executed.outcome);
-                if (granted == nullptr) return respond(back, refusal(*back, executed));
-                JsonWriter json;
-                json.open('{').flag("held", true);
-                write_what(json, *back);
-                json.number("token", granted->token);
-                json.text("session", session_id(session != 0 ? session : granted->session));
-                json.text("since", format_time(granted->since));
-                auto response = json_response(granted->fresh ? 201 : 200, json.close('}').take());
-                response.applied = std::max(executed.applied, granted->token);
-                back->respond(std::move(response));
-            });
+    execute(call, std::move(command), std::move(finish));
 }
 
 Response released(const Call& call, const core::Executed& executed) {

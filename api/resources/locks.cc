@@ -59,7 +59,7 @@ std::string session_name(const Machine& state, SessionId id) {
 LockView named(const Machine& state, statemachine::LockView lock, statemachine::TimeMs now) {
     LockView view{.lock = std::move(lock),
                   .now = date_at(state.globals(), now),
-                  .revision = state.applied(),
+                  .revision = state.revision(),
                   .logged = std::min(state.globals().time, date_at(state.globals(), now)),
                   .age_clock = age_clock(state.globals()),
                   .pause_left = lock_pause_left(state.globals())};
@@ -231,9 +231,7 @@ void show_lock(const CallPtr& call) {
         [call](const Machine& state) {
             return view_of_lock(state, call->name, call->services.gateway.time());
         },
-        [](const LockView& view) {
-            return holders_of({&view, 1});
-        },
+        [](const LockView& view) { return holders_of({&view, 1}); },
         [](const Call&, const LockView& view, const core::Leases& leases) {
             return explained(view, leases);
         });

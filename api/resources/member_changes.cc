@@ -202,7 +202,7 @@ void look_at_members_again(const CallPtr& call, const core::MemberWish& wish, co
                                  const CallPtr& back, core::Failure failure) {
         look_at_status(back, [=](const CallPtr& again, const core::Status& status) {
             const auto changed = fulfilled_in(status, wish, terms);
-            const bool is_stuck = changed && status.applied < changed->first_slot &&
+            const bool is_stuck = changed && status.applied_slot.number < changed->first_slot &&
                                   status.settled + 1 < changed->first_slot;
             if (!is_stuck) return respond_to_failure(again, failure);
             // This member may have missed later changes, and only a removal cannot be undone.

@@ -29,7 +29,7 @@ QuotaList take_quotas(const Machine& state, const statemachine::Rights& rights) 
         return !rights.allows_all(statemachine::Realm::config,
                                   statemachine::verb::read | statemachine::verb::quota, prefix);
     };
-    QuotaList list{state.quotas(), state.sessions().size(), state.limits(), state.applied(),
+    QuotaList list{state.quotas(), state.sessions().size(), state.limits(), state.revision(),
                    is_hidden({})};
     std::erase_if(list.quotas, [&](const statemachine::QuotaView& view) {
         return is_hidden(view.quota != nullptr ? view.quota->prefix : std::string());
@@ -70,7 +70,7 @@ Response listed(const Call&, const QuotaList& list) {
 
 // A request changes only the limits that it names. Null lifts a limit.
 struct BoundChange {
-    std::optional<std::uint64_t> QuotaBounds::*bound{};
+    std::optional<std::uint64_t> QuotaBounds::* bound{};
     std::optional<std::uint64_t> value{};
 };
 

@@ -224,7 +224,7 @@ void reach(const CallPtr& call, core::ReadOptions options, statemachine::Revisio
     // confirmed read sees.
     query(
         call, core::ReadOptions{.timeout = options.timeout},
-        [](const statemachine::Machine& state) { return state.applied(); },
+        [](const statemachine::Machine& state) { return state.revision(); },
         [options, cursor, then = std::move(then)](const CallPtr& back, std::uint64_t newest,
                                                   std::uint64_t) {
             if (newest < cursor) return respond(back, foreign_cursor());

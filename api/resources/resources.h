@@ -222,7 +222,7 @@ void query(const CallPtr& call, core::ReadOptions options, Take take, Then then,
                 return;
             }
             if (is_refused_by(*state, call)) return;
-            mailbox.post_fenced([call, then, taken = take(*state), applied = state->applied()] {
+            mailbox.post_fenced([call, then, taken = take(*state), applied = state->revision()] {
                 call->revision = applied;
                 then(call, taken, applied);
             });
@@ -248,7 +248,7 @@ void read(const CallPtr& call, core::ReadOptions options, Take take, Render rend
             return;
         }
         if (state->access() != passed && is_refused_by(*state, call)) return;
-        mailbox.post([call, render, taken = take(*state), applied = state->applied()]() mutable {
+        mailbox.post([call, render, taken = take(*state), applied = state->revision()]() mutable {
             call->revision = applied;
             const std::size_t bytes = bytes_to_tell(taken);
             if (bytes <= Budget::small_bytes) return call->respond(render(*call, taken));

@@ -38,7 +38,7 @@ struct SchemaList {
 SchemaList take_schemas(const Machine& state, const statemachine::Rights& rights) {
     constexpr auto config = statemachine::Realm::config;
     constexpr statemachine::Verbs verbs = statemachine::verb::read | statemachine::verb::schema;
-    SchemaList list{state.schemas(), state.applied(), !rights.allows_all(config, verbs, {})};
+    SchemaList list{state.schemas(), state.revision(), !rights.allows_all(config, verbs, {})};
     std::erase_if(list.schemas, [&](const Ptr<Schema>& schema) {
         return !rights.allows(
             {statemachine::Permission::Kind::some, config, verbs, schema->prefix});

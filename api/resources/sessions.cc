@@ -49,7 +49,7 @@ constexpr std::size_t names_shown_in_a_list = 16;
 SessionView view(const Machine& state, SessionId id, std::size_t names = SIZE_MAX) {
     SessionView view{.session = state.session(id),
                      .leader_start = state.globals().leader_start,
-                     .revision = state.applied()};
+                     .revision = state.revision()};
     if (view.session == nullptr) return view;
     view.held = state.held_by(id, names);
     view.waiting = state.waited_for_by(id, names);

@@ -90,6 +90,8 @@ Response described(const Call& call, const core::Status& status) {
     json.text("role", status.role).number("leader_id", status.leader_id);
     json.number("ballot", status.ballot).number("applied", status.applied);
     json.number("chosen", status.chosen).number("durable_applied", status.durable_applied);
+    json.number("applied_slot", status.applied_slot.number);
+    json.number("durable_slot", status.durable_slot.number);
     json.number("epoch", status.epoch).number("alpha", status.alpha);
     json.text("cluster_id", status.cluster_id).text("version", status.version);
     if (const auto& name = call.services.options.cluster_name; !name.empty())

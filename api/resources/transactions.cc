@@ -88,9 +88,9 @@ void read_transaction(const CallPtr& call,
         call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [command](const statemachine::Machine& state) {
             auto result = state.look(*command);
-            return core::Executed{.revision = state.applied(),
+            return core::Executed{.revision = state.revision(),
                                   .outcome = std::move(result.outcome),
-                                  .applied = state.applied(),
+                                  .applied = state.revision(),
                                   .got = std::move(result.got)};
         },
         [asked](const CallPtr& back, const core::Executed& executed, std::uint64_t) {

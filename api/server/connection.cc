@@ -35,7 +35,8 @@ void StreamConnection::sweep(steady_clock::time_point now) {
 
 void StreamConnection::drain() {
     if (phase_ == Phase::reading && parser_ == nullptr && !has_begun()) return end_idle();
-    if (phase_ == Phase::handling && waiting != nullptr) {
+    // A brief wait is left to finish, because only its response names its session.
+    if (phase_ == Phase::handling && waiting != nullptr && queue_for.count() == 0) {
         fail({ProblemCode::shutting_down,
               "the member is shutting down; retry on another member to keep your position in the "
               "queue"});

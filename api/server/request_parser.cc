@@ -19,7 +19,7 @@ namespace http = boost::beast::http;
 using boost::system::error_code;
 
 // Those that some part of Gavel looks at; the rest is parsed and forgotten.
-constexpr std::array<std::string_view, 24> kept_fields{"host",
+constexpr std::array<std::string_view, 25> kept_fields{"host",
                                                        "content-type",
                                                        "content-encoding",
                                                        "content-range",
@@ -37,6 +37,7 @@ constexpr std::array<std::string_view, 24> kept_fields{"host",
                                                        "origin",
                                                        "user-agent",
                                                        "prefer",
+                                                       "queue-for",
                                                        "idempotency-key",
                                                        "authorization",
                                                        "sec-fetch-site",

@@ -98,7 +98,7 @@ function replacement(health, old, mayWrite) {
         h('ol', {class: 'steps'},
             step(Boolean(first), first ? `A new member has joined: ${names(live)}.` : joinInstructions(health), h('div', null, lost)),
             step(ready.length > 0, ready.length ? `${names(ready)} has caught up.` : !first ? 'Wait for the new member to appear here and catch up.'
-                : `${first.name} is catching up: ${pluralise(first.lag ?? 0, 'slot')} behind.`),
+                : `${first.name} is catching up: ${pluralise(first.lag ?? 0, 'command')} behind.`),
             step(false, h('p', null, `Make the new member a voter and remove ${old.name}, in one step.`), !mayWrite ? h('p', {class: 'quiet'}, 'Not permitted: ', missingPermission('write', 'members'))
                 : ready.length === 0 ? h('button', {disabled: true}, 'Replace…')
                     : ready.map((each) => h('div', {'data-key': each.name}, actionButton(`Replace ${old.name} with ${each.name}…`, () => confirmReplacement(health, old, each)))))));
@@ -110,7 +110,7 @@ function memberDetails(health, member, mayWrite) {
     return [
         h('p', {class: 'lead'}, !member.heard ? `Unreachable ${downtimeText(member)}.`
             : `${toSentence(roleOf(member, health))} ${!pulse.beat?.ready || !health.leader_id ? 'Replication lag unknown'
-                : member.lag ? `${pluralise(member.lag, 'slot')} behind` : 'Up to date'}.`),
+                : member.lag ? `${pluralise(member.lag, 'command')} behind` : 'Up to date'}.`),
         definitionList([['Client address', address ? memberUiLink(member, address) : 'unknown'], ['Peer address', name(member.peer_address)], ['Version', member.version ?? 'unknown']]),
         member.role === 'voter' && replacement(health, member, mayWrite)];
 }

@@ -154,6 +154,7 @@ std::string stream_event(std::string_view name, std::string_view data, std::opti
 std::string stream_event(const statemachine::Event& event, core::HistoryId history,
                          bool last_of_revision, Values values) {
     JsonWriter json;
+    json.reserve(1'024);
     json.open('{');
     write_rest(json, event, values);
     return stream_event(

@@ -1,34 +1,25 @@
 #include "api/watch/history_piece.h"
 
 #include <algorithm>
-
-#include "statemachine/history.h"
+#include <utility>
 
 namespace gavel::api {
 
 namespace {
 
-constexpr std::size_t piece_changes = 1'024;  // Of history, read at a time.
-constexpr std::size_t piece_events = 2'048;
+constexpr std::size_t piece_events = 1'024;
 
 }  // namespace
 
 HistoryPiece HistoryPiece::read(const statemachine::Machine& state, const core::WatchFilter& filter,
                                 statemachine::Revision after, std::size_t bytes) {
-    HistoryPiece piece{.through = state.applied(), .is_last = true};
+    HistoryPiece piece{.through = state.revision(), .is_last = true};
     piece.compacted = after < state.globals().history_floor && after < filter.history_floor(state);
     if (piece.compacted) return piece;
-    auto& changes = piece.changes;
-    changes = state.history(after, piece_changes);
-    std::size_t count = 0;
-    for (std::size_t events = 0, taken = 0;
-         count < changes.size() && events < piece_events && taken < bytes; ++count) {
-        events += changes[count]->events.size();
-        if (events < piece_events) taken += statemachine::footprint(*changes[count]);
-    }
-    if (count < changes.size() || count == piece_changes) {
-        changes.resize(count);
-        piece.through = changes.back()->revision;
+    auto page = state.changes_after(after, filter.selectors(), {piece_events, bytes});
+    piece.changes = std::move(page.changes);
+    if (page.continues_after != 0 && page.continues_after < piece.through) {
+        piece.through = page.continues_after;
         piece.is_last = false;
     }
     return piece;

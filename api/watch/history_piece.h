@@ -11,7 +11,7 @@ namespace gavel::api {
 // Changes of the past, as the core thread gives them out: some at a time, for many may ask for
 // many.
 struct HistoryPiece {
-    std::vector<statemachine::Ptr<statemachine::Change>> changes{};
+    std::vector<statemachine::Ptr<statemachine::Change>> changes{};  // Some may not match.
     statemachine::Revision through{};  // All above where it began, up to here.
     bool is_last{};                    // There was no more when it was read.
     bool compacted{};                  // Where it was to begin is not kept any more.

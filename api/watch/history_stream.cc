@@ -109,10 +109,8 @@ void HistoryStream::read_now() {
     auto self = std::static_pointer_cast<HistoryStream>(shared_from_this());
     query(
         call(), {.stale = true, .timeout = call()->services.options.request_timeout},
-        [after = piece_.through, &index = hub().index(),
-         wanted = filter()](const statemachine::Machine& state) {
-            return HistoryPiece::read(state, wanted, index.skip(state, wanted, after),
-                                      HistoryPiece::bytes_for_a_stream);
+        [after = piece_.through, wanted = filter()](const statemachine::Machine& state) {
+            return HistoryPiece::read(state, wanted, after, HistoryPiece::bytes_for_a_stream);
         },
         [self](const CallPtr& back, HistoryPiece piece, statemachine::Revision applied) {
             self->reading_ = false;

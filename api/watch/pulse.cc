@@ -56,7 +56,7 @@ void hash_key_metadata(const Machine& state, const std::vector<std::string>& key
     if (keys.empty()) return;
     const auto schemas = state.schemas();
     for (const std::string& key : keys) {
-        digest.number(state.key_changes(key, state.applied() + 1, SIZE_MAX).changes.size());
+        digest.number(state.key_changes(key, state.revision() + 1, SIZE_MAX).changes.size());
         for (const auto& schema : schemas) {
             if (key.starts_with(schema->prefix)) digest.number(schema->revision);
         }

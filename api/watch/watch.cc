@@ -55,9 +55,9 @@ struct WatchRequest {
 struct Start {
     Revision applied{};
     Revision floor{};
-    bool foreign{};        // `since` counts in another history.
+    bool foreign{};         // `since` counts in another history.
     bool precedes_grant{};  // `since` is before the caller was allowed to read the keys.
-    HistoryPiece piece{};  // What came above `since`.
+    HistoryPiece piece{};   // What came above `since`.
     std::optional<core::WatchSnapshot::Piece> there{};
 
     bool is_broken() const { return piece.compacted || foreign || precedes_grant; }
@@ -65,17 +65,16 @@ struct Start {
 
 // On the core thread.
 Start start_at(const Machine& state, const WatchRequest& asked, core::HistoryId history,
-               HistoryIndex& index, const AuthContext& auth) {
-    Start start{.applied = state.applied(), .floor = state.globals().history_floor};
+               const AuthContext& auth) {
+    Start start{.applied = state.revision(), .floor = state.globals().history_floor};
     start.foreign = asked.since && asked.since->contradicts(history);
     const Revision granted = asked.since ? readable_from(asked.filter, *rights_in(state, auth)) : 0;
     start.precedes_grant = asked.revision() < granted;
     const Revision after = asked.since && !start.is_broken()
                                ? std::min(asked.revision(), start.applied)
                                : start.applied;
-    start.piece =
-        HistoryPiece::read(state, asked.filter, index.skip(state, asked.filter, after),
-                           asked.wait ? page_bytes_max : HistoryPiece::bytes_for_a_stream);
+    start.piece = HistoryPiece::read(
+        state, asked.filter, after, asked.wait ? page_bytes_max : HistoryPiece::bytes_for_a_stream);
     if (start.piece.compacted) start.floor = asked.filter.history_floor(state);
     if (start.precedes_grant) start.floor = std::max(granted, asked.filter.history_floor(state));
     if (asked.snapshot != nullptr && (!asked.since || start.is_broken())) {
@@ -438,8 +437,8 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
         .watches = true};
     query(
         call, options,
-        [call, asked, &gateway, &index = call->services.hub.index()](const Machine& state) {
-            return start_at(state, asked, gateway.history_id(), index, call->auth);
+        [call, asked, &gateway](const Machine& state) {
+            return start_at(state, asked, gateway.history_id(), call->auth);
         },
         [asked, is_stale = options.stale](const CallPtr& back, const Start& start,
                                           Revision applied) {

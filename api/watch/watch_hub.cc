@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "statemachine/history.h"
+#include "statemachine/history/changes.h"
 
 namespace gavel::api {
 

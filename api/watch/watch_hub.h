@@ -17,8 +17,8 @@
 #include "api/budget.h"
 #include "api/http.h"
 #include "api/places.h"
-#include "api/watch/resumption.h"
 #include "api/watch/selections.h"
+#include "api/watch/start_limiter.h"
 #include "core/gateway.h"
 #include "core/watch/watch_filter.h"
 #include "statemachine/access/access_state.h"
@@ -96,7 +96,6 @@ public:
     // A query ran at `applied`: what it saw has passed.
     void advance(statemachine::Revision applied);
     std::size_t size() const { return where_.size(); }
-    HistoryIndex& index() { return index_; }
     WatchStartLimiter& start_limiter() { return start_limiter_; }
 
 private:
@@ -132,13 +131,12 @@ private:
     statemachine::Ptr<statemachine::AccessState> access_ = statemachine::disabled_access_state();
     std::map<statemachine::TokenId, std::set<const Watcher*>> by_token_{};
     std::set<statemachine::TokenId> new_tokens_{};  // These are in by_token_, but not in access_.
-    std::size_t names_ = 0;  // Of all groups.
+    std::size_t names_ = 0;                         // Of all groups.
     std::uint64_t aged_bytes_ = 0;
     std::chrono::steady_clock::time_point told_of_age_at_{};
     Places attention_{std::numeric_limits<std::size_t>::max()};
     Index by_key_{};
     Index by_lock_name_{};
-    HistoryIndex index_{};
     WatchStartLimiter start_limiter_{};
     PrefixIndex by_prefix_{};
     PrefixIndex by_lock_{};

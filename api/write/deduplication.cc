@@ -39,6 +39,7 @@ template <class OnResult>
 void submit_to_core(const CallPtr& call, core::Submission submission, OnResult on_result) {
     submission.timeout = call->services.options.request_timeout;
     if (call->waiting != nullptr) submission.asker = call->waiting;
+    submission.queue_for = call->queue_for;
     submission.caller = call->auth.principal.caller;
     auto done = [call, on_result = std::move(on_result)](core::SubmitResult result) mutable {
         call->services.mailbox.post(
@@ -97,7 +98,7 @@ void finish_repeated_transaction(const CallPtr& call,
             return core::Executed{.revision = first.revision,
                                   .repeated = true,
                                   .outcome = *std::move(over),
-                                  .applied = state.applied(),
+                                  .applied = state.revision(),
                                   .over = true};
         },
         [finish](const CallPtr& back, const core::Executed& executed, std::uint64_t) {

@@ -60,7 +60,7 @@ int status(const Context& context) {
                                 column("VERSION", "version"),
                                 {"LEVEL", level_in},
                                 {"SUPPORTED LEVELS", levels_known},
-                                column("VERIFIED SLOT", "compared")};
+                                column("VERIFIED", "compared")};
     if (std::ranges::any_of(found, [](const auto& one) { return one.contains("access"); })) {
         columns.push_back({"ACCESS", access_in});
     }
@@ -81,12 +81,13 @@ void add_cluster_commands(Command& app) {
             .examples = "gavel status --endpoints n1:7400,n2:7400,n3:7400",
             .footer =
                 "Columns:\n"
-                "  APPLIED           Last slot of the log that the member has applied\n"
-                "  CHOSEN            Last slot that the member knows to be committed\n"
+                "  APPLIED           Last revision that the member has applied\n"
+                "  CHOSEN            Last revision that the member knows to be committed\n"
                 "  EPOCH             Version of the cluster's membership\n"
                 "  LEVEL             Format level of the member's data; 7->8 while upgrading\n"
                 "  SUPPORTED LEVELS  Format levels that the member's gaveld supports\n"
-                "  VERIFIED SLOT     Last slot at which the member's state was found to match a\n"
+                "  VERIFIED          Last revision at which the member's state was found to match "
+                "a\n"
                 "                    quorum, and an older version if one runs; 0 until then"})
         .runs(status);
     app.add_command("version", "Print the version of gavel",

@@ -410,8 +410,8 @@ void add_member_commands(Command& app) {
             {.footer =
                  "Columns:\n"
                  "  CLIENTS, PEERS  Addresses at which clients and other members reach the member\n"
-                 "  APPLIED         Last slot of the log that the member has applied\n"
-                 "  LAG             Number of slots by which the member is behind\n"
+                 "  APPLIED         Last revision that the member has applied\n"
+                 "  LAG             Number of commands by which the member is behind\n"
                  "  LAST CONTACT    Time since the last message from the member"})
         .runs(list_members);
     add_add(group);

@@ -15,7 +15,7 @@ std::optional<std::string> corruption_blocker(const Asked& own);
 
 // Returns why the member `stopping` should not stop now, as seen by the queried member. Each reason
 // is a clause such as "n2 is unreachable". The other voters' states must have been verified at the
-// slot `since` or later. The function is pure.
+// revision `since` or later. The function is pure.
 std::vector<std::string> find_stop_blockers(const Asked& view, std::uint64_t stopping,
                                             std::uint64_t since);
 

@@ -74,7 +74,7 @@ func (a *acquisition) inOwnSession(ctx context.Context) (*Lock, error) {
 		}
 	}
 	patience := a.firstPatience()
-	if a.isHeld() {
+	if a.held != nil {
 		patience = forever
 	}
 	for ; ; patience = forever {
@@ -113,8 +113,20 @@ func (a *acquisition) mayUseOneRequest() bool {
 	return a.ttl+a.lockDelay <= longestOrphanedHold
 }
 
-// inOneRequest tries the lock with a request that opens its own session. If it returns neither a lock nor an
-// error, the acquire continues with a separate session.
+// mayQueueAtOnce reports whether the first request may wait. Only a rejected try names the holders, which a short
+// timeout and the deadlock checks need. A client that has had no response yet does not know the other members, so it
+// could not resume the wait.
+func (a *acquisition) mayQueueAtOnce(ctx context.Context) bool {
+	return !a.endsSoon(ctx) && a.nested == "" && a.client.enclosingSessions == "" && a.client.members.revision.Load() > 0
+}
+
+func (a *acquisition) endsSoon(ctx context.Context) bool {
+	deadline, hasDeadline := ctx.Deadline()
+	return a.left() < rejectionTime || hasDeadline && time.Until(deadline) < rejectionTime
+}
+
+// inOneRequest sends an acquire that opens its own session. If it returns neither a lock nor an error, the acquire
+// continues with a separate session.
 func (a *acquisition) inOneRequest(ctx context.Context) (*Lock, error) {
 	if err := a.sessionConfig.validate(); err != nil {
 		return nil, err
@@ -123,14 +135,21 @@ func (a *acquisition) inOneRequest(ctx context.Context) (*Lock, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, token, err := a.client.openByAcquire(ctx, r, a.sessionConfig, a.patience(a.firstPatience()))
+	s, token, err := a.client.openByAcquire(ctx, r, a.sessionConfig, a.patience(a.firstPatience()), a.mayQueueAtOnce(ctx))
 	if nested := a.record(ctx, r, err); nested != nil {
 		return nil, nested
 	}
 	switch refusal := asError(err); {
 	case err == nil:
 		claim, _ := s.claim(a.names) // A new session has no other claims.
-		lock, err := a.awaitLock(ctx, s, claim, token)
+		var lock *Lock
+		if token != 0 {
+			lock, err = a.awaitLock(ctx, s, claim, token)
+		} else {
+			a.held = failure(nil, "lock-held", "the lock is held")
+			a.refusal = a.held
+			lock, err = a.acquireIn(ctx, s, claim)
+		}
 		if lock != nil {
 			return lock, nil
 		}
@@ -298,8 +317,7 @@ func (a *acquisition) sendAcquire(ctx context.Context, s *Session, claim *claim,
 		return 0, err
 	}
 	r.interrupt, r.isQueued = claim.interrupt, queues
-	deadline, hasDeadline := ctx.Deadline()
-	keepsLimit := a.isAtLimit() && (a.left() < rejectionTime || hasDeadline && time.Until(deadline) < rejectionTime)
+	keepsLimit := a.isAtLimit() && a.endsSoon(ctx)
 	var got *response
 	if queues {
 		got, err = members.attempt(ctx, r, longer(shorter(members.longestWait(), a.left()), 10*time.Millisecond))

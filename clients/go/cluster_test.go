@@ -49,6 +49,20 @@ func TestAnInterimResponseIsSkipped(t *testing.T) {
 	}
 }
 
+// Leaving would mark the member as failed at each keep-alive, and a waiter might then try only dead members.
+func TestAClientStaysWithAMemberThatDeniesItAndHidesTheLeader(t *testing.T) {
+	denies := memberOf(t, "0000000a", func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Gavel-Leader", "none")
+		w.WriteHeader(http.StatusUnauthorized)
+	})
+	client := newTestClient(t, Settings{Endpoints: []string{denies.URL, memberOf(t, "0000000a", aborts).URL}})
+	for attempt := 1; attempt <= 2; attempt++ {
+		if _, err := client.members.attempt(background, newRequest("GET", "/a"), usualAttempt); asError(err).Status != 401 {
+			t.Fatal(attempt, err)
+		}
+	}
+}
+
 func TestARequestCountsAsSentOnlyWithAConnection(t *testing.T) {
 	member := memberOf(t, "0000000a", aborts)
 	client := newTestClient(t, Settings{Endpoints: []string{member.URL}})

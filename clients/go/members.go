@@ -122,7 +122,8 @@ func (m *members) send(ctx context.Context, r *request, limit time.Duration) (*r
 		m.move(at, m.working.Load())
 	case refusal.Status == 429:
 		m.move(at, m.next(at.link, at.isAdvertised))
-	case errors.Is(err, ErrUnavailable) || got.lacksLeader(): // A member without a leader sends no watch events.
+	case errors.Is(err, ErrUnavailable) || err == nil && got.lacksLeader():
+		// A member without a leader sends no watch events. Errors do not count, because a 401 always reports no leader.
 		m.leave(at, r)
 		if at.isUnverified() {
 			refusal.rank = rankSilence // The failure of a configured endpoint tells the user more.

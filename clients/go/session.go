@@ -99,11 +99,20 @@ func (s *Session) restartLease(ctx context.Context, id string, patience time.Dur
 	}
 }
 
-// openByAcquire sends an acquire that opens its own session. It returns that session and the token.
-func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig, patience time.Duration) (*Session, int64, error) {
+// longestQueueFor limits the wait of an acquire that opens its own session. Then it needs the session, for keep-alives.
+const longestQueueFor = 250 * time.Millisecond
+
+// openByAcquire sends an acquire that opens its own session. It returns that session and the token, which is 0 if
+// the session is still in the queue.
+func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig, patience time.Duration, queues bool) (*Session, int64, error) {
 	s := c.newSession(t, true)
+	limit := s.openingLimit(patience)
+	queueFor := shorter(longestQueueFor, limit/4)
+	if queues {
+		r.header.Set("Queue-For", milliseconds(queueFor))
+	}
 	var granted grant
-	got, err := c.sequencer.write(ctx, r, patience, s.openingLimit(patience), func(late *response) {
+	got, err := c.sequencer.write(ctx, r, patience, limit, func(late *response) {
 		if late.decode(&granted) == nil {
 			s.begin(granted.Session, r.took)
 			s.Close()
@@ -114,6 +123,9 @@ func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig,
 	}
 	if err != nil {
 		return nil, 0, err
+	}
+	if granted.Token == 0 {
+		r.took = longer(r.took-queueFor, 0)
 	}
 	s.begin(granted.Session, r.took)
 	return s, granted.Token, nil

@@ -44,7 +44,7 @@ void LeaderDuties::pin_directories() {
 // A joining member gets its vote once it has nearly caught up. The new epoch then has a live
 // majority whenever the old one has.
 void LeaderDuties::promote_learner() {
-    constexpr std::uint64_t promote_within_slots = 1'024;
+    constexpr std::uint64_t promote_within_commands = 1'024;
     // A member that is so far ahead of its leader has the state of another bootstrap.
     constexpr std::uint64_t foreign_beyond_slots = 50'000;
     const statemachine::Epoch& newest = context_.globals().epochs.back();
@@ -56,7 +56,8 @@ void LeaderDuties::promote_learner() {
         const paxos::MemberId id{member.id};
         if (peers_.report_of(id) == nullptr || peers_.needs_snapshot(id)) continue;
         const auto executed = context_.replica.executed_by(id);
-        if (!peers_.is_in_touch(id) || !executed || chosen - *executed > promote_within_slots ||
+        if (!peers_.is_in_touch(id) || !executed ||
+            context_.revisions.commands_between(*executed, chosen) > promote_within_commands ||
             *executed - chosen > foreign_beyond_slots) {
             continue;
         }
@@ -103,18 +104,13 @@ void LeaderDuties::advance_age_clock() {
     proposals_.add_own(statemachine::NoteTokenUses{});
 }
 
-// Each command that is marked with `spares_room` removes some key history.
+// Each slot that is marked with `spares_room` removes some key history.
 void LeaderDuties::shed_key_history(std::uint64_t bytes) {
     // The caller's figure is out of date until the previous commands have been executed or lost.
-    const statemachine::Revision last_filled =
-        context_.replica.chosen_prefix().number + context_.replica.open_slots() + proposals_.size();
-    if (context_.machine.applied() < std::min(shedding_until_, last_filled)) return;
-    constexpr std::size_t per_command = statemachine::versions_shed_per_command;
-    const std::size_t versions = context_.machine.count_oldest_versions(bytes);
-    const std::size_t commands =
-        std::min((versions + per_command - 1) / per_command, proposals_.own_capacity());
-    for (std::size_t i = 0; i < commands; ++i) proposals_.add_own(statemachine::PinMembers{});
-    shedding_until_ = last_filled + commands;
+    if (proposals_.is_shedding()) return;
+    const std::size_t slots =
+        std::min(context_.machine.slots_to_shed(bytes), proposals_.own_capacity());
+    for (std::size_t i = 0; i < slots; ++i) proposals_.add_shedding();
 }
 
 }  // namespace gavel::core

@@ -40,7 +40,6 @@ private:
     std::optional<paxos::Tick> aged_at_;
     std::optional<paxos::Tick> promoted_at_;
     std::uint64_t promoted_from_epoch_ = 0;
-    statemachine::Revision shedding_until_{};  // The last slot that shed_key_history() has filled.
 };
 
 }  // namespace gavel::core

@@ -109,7 +109,8 @@ bool LeadershipTransfer::is_caught_up(MemberId member) const {
     if (peers_.needs_snapshot(member)) return false;
     const auto executed = context_.replica.executed_by(member);
     return executed &&
-           context_.replica.chosen_prefix() <= *executed + context_.config.limits.successor_lag;
+           context_.revisions.commands_between(*executed, context_.replica.chosen_prefix()) <=
+               context_.config.limits.successor_lag;
 }
 
 // Only voters that are in touch qualify, because the progress of a dead member is still remembered.

@@ -30,9 +30,8 @@ void LeaseBook::start(const statemachine::Machine& machine, Tick now) {
     for (const auto& [id, session] : machine.ending_sessions()) unfinished_.insert(id);
     for (const auto& waiter : machine.waiters()) {
         add_wait(*waiter, now);
-        // Opened by the very command that took the place. A holder's time began with its grant.
-        if (waiter->session != waiter->place || machine.held_count_of(waiter->session) > 0)
-            continue;
+        // A holder's time began with its grant.
+        if (!is_opening_wait(*waiter) || machine.held_count_of(waiter->session) > 0) continue;
         const auto session = machine.session(waiter->session);
         hold(session->id, static_cast<std::uint64_t>(session->ttl),
              static_cast<std::uint64_t>(waiter->wait), now);

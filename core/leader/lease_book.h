@@ -15,6 +15,12 @@
 
 namespace gavel::core {
 
+// Returns whether the waiter's latest acquire is the one that opened its session. Its client may
+// not know the session yet, so the session's TTL does not run.
+inline bool is_opening_wait(const statemachine::Waiter& waiter) {
+    return waiter.session == waiter.attempt;
+}
+
 // What a leader times for the state: sessions' leases, waits for locks, lock-delays. Volatile: a
 // new leader begins with full times from the state as its LeaderStart left it, so that nothing is
 // taken away early, whatever any clock says.
@@ -49,6 +55,7 @@ public:
     // may wait, and until the end of that wait is executed.
     void hold(statemachine::SessionId session, std::uint64_t ttl_ms, std::uint64_t wait_ms,
               paxos::Tick now);
+    // Starts the TTL of such a session. Any other session is left as it is.
     void on_grant(statemachine::SessionId session, paxos::Tick now);
     // A command may have ended the session, or was to and left it as it was.
     void on_ended(statemachine::SessionId session, const statemachine::Machine& machine);

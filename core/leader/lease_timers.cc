@@ -84,7 +84,7 @@ void LeaseTimers::update_delays(const Applied& applied) {
         const auto* lock = std::get_if<Ptr<statemachine::Lock>>(&row.value);
         if (lock == nullptr || (*lock)->delay == 0) {
             leases_.end_delay(row.key.key);
-        } else if ((*lock)->delayed_at == context_.machine.applied()) {
+        } else if ((*lock)->delayed_at == context_.machine.revision()) {
             const DurationMs expired = delay_of_expired(**lock, applied);
             // If no holder expired, the command ran out of grants, and any earlier delay is over.
             if (expired == 0) leases_.end_delay(row.key.key);
@@ -122,7 +122,9 @@ void LeaseTimers::begin_leases(const Command& command, const statemachine::Outco
         if (const auto ttl = ttl_of(granted->session)) leases_.renew(granted->session, ttl, now);
     } else if (const auto* queued = std::get_if<statemachine::LockQueued>(&outcome)) {
         const auto acquire = acquire_of(command);
-        if (!acquire || queued->session == 0) return;
+        if (!acquire) return;
+        // A client that names its session can also keep it alive.
+        if (queued->session == 0) return leases_.on_grant(acquire->session, now);
         leases_.hold(queued->session, ttl_of(queued->session),
                      static_cast<std::uint64_t>(acquire->wait), now);
     }

@@ -1,10 +1,10 @@
 #pragma once
 
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <optional>
-#include <set>
 
 #include "base/bytes.h"
 #include "core/context.h"
@@ -12,22 +12,29 @@
 
 namespace gavel::core {
 
-// Queues commands at the leader until the Paxos window has a slot for them, and stamps them with
-// the leader's time. Owned by Core and used only on its thread.
+// Queues commands at the leader until the Paxos window has a slot for them, puts those that
+// have collected into one slot, and stamps them with the leader's time. Owned by Core and used only
+// on its thread.
 class Proposals {
 public:
     Proposals(const Context& context, ClusterClock& clock) : context_(context), clock_(clock) {}
 
     // Returns false if this member does not lead or the queue is full. The origin of the command
     // then sends it again, or gives up at its deadline.
-    bool add(statemachine::RequestId request, Bytes entry);
+    bool add(statemachine::RequestId request, Bytes entry, std::uint64_t weight);
     void add_forwarded(paxos::MemberId from, Bytes entry);
+    // Returns how much of a batch a command with this cost (statemachine/rules/rules.h) takes.
+    std::uint64_t weight_of(const statemachine::Command& command, std::uint64_t cost) const;
 
     // Queues a command of the leader itself. No client waits for it, and it is not repeated if it
     // is lost, because the next leader has its own timers. Check own_capacity() first: such
     // commands have a bounded reserve that clients cannot fill.
     void add_own(statemachine::Command command);
     std::size_t own_capacity() const;
+    // Queues an empty command of the leader that is marked with `spares_room`.
+    void add_shedding();
+    // Such a command is queued or proposed, and has not been executed.
+    bool is_shedding() const;
 
     // Returns the next value to propose, if one may be proposed now.
     std::optional<paxos::Value> take_next(bool spares_room);
@@ -45,17 +52,32 @@ public:
     void check_invariants() const;
 
 private:
+    struct Queued {
+        Bytes entry{};
+        std::uint64_t weight{};
+        bool sheds_history{};
+    };
+    struct RequestHash {
+        std::size_t operator()(const statemachine::RequestId& request) const {
+            return request.number + (std::uint64_t{request.member} << 48U);
+        }
+    };
+
     bool may_open_more();
+    std::size_t next_batch_size() const;
     bool lacks_latest_date() const;
     statemachine::TimeMs stamp() const;
     std::optional<statemachine::Reading> reading() const;
 
     const Context& context_;
     ClusterClock& clock_;
-    std::deque<Bytes> queue_;
+    std::deque<Queued> queue_;
     std::size_t queue_bytes_ = 0;
-    std::set<statemachine::RequestId> taken_;  // These are queued or proposed, but not executed.
-    std::deque<std::size_t> open_sizes_;       // The latest proposals, one for each open slot.
+    // These are queued or proposed, but not executed.
+    boost::unordered_flat_set<statemachine::RequestId, RequestHash> taken_;
+    std::deque<std::size_t> open_sizes_;  // The latest proposals, one for each open slot.
+    std::size_t queued_sheddings_ = 0;
+    Slot last_shedding_{};
     std::size_t open_bytes_ = 0;
     std::size_t open_bytes_max_ = SIZE_MAX;
     std::uint64_t proposed_ = 0;

@@ -54,7 +54,7 @@ bool is_believed(const proto::Farewell& farewell, const Globals& globals,
 
 bool founder_may_vote(statemachine::MemberNumber self, const Globals& globals,
                       const Acquaintances& others) {
-    if (globals.applied > 0) return true;
+    if (globals.slot.number > 0) return true;
     return std::ranges::all_of(globals.epochs.front().members, [&](const auto& member) {
         return member.id == self || others.is_mutual(member.id);
     });

@@ -34,9 +34,9 @@ Revision base_at(statemachine::TimeMs wall, std::uint64_t random) {
 }
 
 statemachine::Machine begun_at(const statemachine::Machine& empty, Revision base) {
-    invariant(empty.applied() == 0, "a cluster is founded before it executes anything");
+    invariant(empty.revision() == 0, "a cluster is founded before it executes anything");
     statemachine::Globals globals = empty.globals();
-    globals.applied = base;
+    globals.slot = {base};
     // A rollback to a revision of an earlier founding must be refused, and not delete every key.
     globals.versions_floor = base;
     globals.epochs.front().first_slot = base + 1;

@@ -10,9 +10,9 @@
 #include "statemachine/levels.h"
 #include "statemachine/machine.h"
 
-// Where a new cluster begins. Sessions, tokens and revisions are slots. A cluster that began at
-// slot 1 after all directories were lost would give out those that clients still hold. So its slots
-// follow a base that grows with the clock. Pure.
+// Where a new cluster begins. Sessions and tokens are revisions, which start at the first slot. A
+// cluster that began at slot 1 after all directories were lost would give out those that clients
+// still hold. So its slots follow a base that grows with the clock. Pure.
 namespace gavel::core {
 
 // Grows by 100,000 in a second. A clock that was never set gives a base drawn from `random`.

@@ -236,7 +236,7 @@ std::string reason_not_live(const PlannedMember& each) {
     if (each.stands_still) return called(each.member) + " cannot write to its disk";
     if (each.needs_snapshot) return called(each.member) + " has not installed its snapshot yet";
     if (!each.lag) return called(each.member) + " has not reported its progress";
-    return called(each.member) + " is " + count(static_cast<std::size_t>(*each.lag), "slot") +
+    return called(each.member) + " is " + count(static_cast<std::size_t>(*each.lag), "command") +
            " behind; the maximum is " + std::to_string(caught_up_lag_max);
 }
 
@@ -366,8 +366,8 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
             std::max<MemberNumber>(globals.next_member, static_cast<MemberNumber>(member.id + 1));
     }
     std::vector<statemachine::EventBody> events;
-    plan.expected =
-        statemachine::Members(limits, globals).change(status.chosen + 1, plan.command, events);
+    plan.expected = statemachine::Members(limits, globals)
+                        .change(status.chosen_slot.next(), plan.command, events);
 
     if (auto* changed = std::get_if<statemachine::MembersChanged>(&plan.expected)) {
         MemberList members = globals.epochs.back().members;

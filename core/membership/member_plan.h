@@ -24,7 +24,7 @@ using MemberWish =
     std::variant<statemachine::AddMember, statemachine::SetRole, statemachine::RemoveMember,
                  statemachine::SetAddress, ReplaceVoters>;
 
-// Heard from so recently a member counts as reachable; so many slots behind it is caught up.
+// Heard from so recently a member counts as reachable; so many commands behind it is caught up.
 inline constexpr std::chrono::milliseconds reachable_within{5'000};
 inline constexpr std::uint64_t caught_up_lag_max = 4'096;
 

@@ -26,8 +26,8 @@ std::optional<Value> entry_for(MemberId peer, const std::map<MemberId, Value>& e
 
 void PeerHealth::record_report(MemberId peer, proto::MemberReport report) {
     if (is_behind_the_log(report)) report.needs_snapshot = true;
-    const Revision applied = context_.machine.applied();
-    const std::uint64_t lag = applied - std::min<Revision>(applied, report.applied);
+    const Revision applied = context_.machine.revision();
+    const std::uint64_t lag = applied - std::min(applied, report.revision());
     reports_[peer] = {std::move(report), context_.now, lag};
 }
 
@@ -118,10 +118,10 @@ bool PeerHealth::others_can_go_on(VolumeState worst, MemberId returning) const {
     return able.is_quorum(epoch);
 }
 
-Revision PeerHealth::settled() const {
-    std::vector<Revision> slots;
+Slot PeerHealth::settled() const {
+    std::vector<Slot> slots;
     for (const MemberId voter : context_.governing().voters) {
-        slots.push_back(voter == context_.self() ? context_.durable_applied : durable_at(voter));
+        slots.push_back(voter == context_.self() ? context_.durable_slot : durable_at(voter));
     }
     std::ranges::sort(slots, std::greater());
     return slots.at(slots.size() / 2);
@@ -132,17 +132,19 @@ Revision PeerHealth::settled() const {
 bool PeerHealth::is_dismissed(statemachine::MemberNumber member) const {
     if (!is_gone(context_.globals(), member)) return false;
     const auto* removed = find_removed(context_.globals(), member);
-    return removed == nullptr || settled() + 1 >= removed->first_slot;
+    return removed == nullptr || settled().number + 1 >= removed->first_slot;
 }
 
 Slot PeerHealth::cut_point(std::uint64_t keep, const std::map<MemberId, Slot>& fetched) const {
     // The log is kept for members that reported within this time, up to this multiple of `keep`.
     constexpr std::uint64_t wait_for_ms = 10'000;
     constexpr std::uint64_t wait_for_factor = 8;
-    const Revision durable = context_.durable_applied;
-    const auto behind = [&](std::uint64_t slots) { return durable > slots ? durable - slots : 0; };
-    const Revision bound = keep <= durable / wait_for_factor ? behind(wait_for_factor * keep) : 0;
-    Revision cut = behind(keep);
+    const Revision durable = context_.revisions.revision_at(context_.durable_slot);
+    const auto behind = [&](std::uint64_t commands) {
+        return context_.revisions.slot_at(durable - std::min(durable, commands));
+    };
+    const Slot bound = keep <= durable / wait_for_factor ? behind(wait_for_factor * keep) : Slot{};
+    Slot cut = behind(keep);
     for (const MemberId member : context_.replica.membership().everyone()) {
         if (member == context_.self() || report_age(member) > wait_for_ms) continue;
         cut = std::min(cut, std::max(durable_at(member), bound));
@@ -150,17 +152,17 @@ Slot PeerHealth::cut_point(std::uint64_t keep, const std::map<MemberId, Slot>& f
     // No number of entries bounds this, because a fetch that outlasted it would restart for ever.
     for (const auto& [member, slot] : fetched) {
         if (is_gone(context_.globals(), member.number)) continue;
-        const Revision has = durable_at(member);
-        if (has < slot.number || report_age(member) <= wait_for_ms) {
-            cut = std::min(cut, std::max(has, slot.number));
+        const Slot has = durable_at(member);
+        if (has < slot || report_age(member) <= wait_for_ms) {
+            cut = std::min(cut, std::max(has, slot));
         }
     }
-    return {cut};
+    return cut;
 }
 
-Revision PeerHealth::durable_at(MemberId peer) const {
+Slot PeerHealth::durable_at(MemberId peer) const {
     const Report* last = report_of(peer);
-    return last == nullptr ? 0 : last->report.durable;
+    return {last == nullptr ? 0 : last->report.durable};
 }
 
 // A peer that has not reported yet is measured from the start of this member.

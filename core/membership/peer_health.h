@@ -20,7 +20,7 @@ public:
     struct Report {
         proto::MemberReport report{};
         paxos::Tick at{};
-        std::uint64_t lag{};  // The sender was so many slots behind this member at that time.
+        std::uint64_t lag{};  // The sender was so many commands behind this member at that time.
     };
 
     explicit PeerHealth(const Context& context) : context_(context) {}
@@ -50,7 +50,7 @@ public:
     // Some member, perhaps this one, has no space for a larger state.
     bool any_spares_room() const;
     // Returns the highest slot that a majority of the governing voters has in its stored state.
-    statemachine::Revision settled() const;
+    Slot settled() const;
 
     // Core has methods of the same names, and explains them.
     bool others_can_go_on(VolumeState worst, paxos::MemberId returning) const;
@@ -60,7 +60,7 @@ public:
 
 private:
     bool is_behind_the_log(const proto::MemberReport& report) const;
-    statemachine::Revision durable_at(paxos::MemberId peer) const;
+    Slot durable_at(paxos::MemberId peer) const;
     std::uint64_t report_age(paxos::MemberId peer) const;
 
     const Context& context_;

@@ -31,24 +31,26 @@ void ReportExchange::send_if_due() {
 }
 
 void ReportExchange::send_standing(MemberId to) {
-    turn_.send(to, proto::Standing{.clock = std::max<statemachine::TimeMs>(context_.wall, 0),
-                                   .marked = upgrade_.marked_by(context_.self()),
-                                   .state = {context_.machine.applied(), context_.machine.hash()},
-                                   .marked_too = upgrade_.marked_too(context_.globals())});
+    turn_.send(to,
+               proto::Standing{.clock = std::max<statemachine::TimeMs>(context_.wall, 0),
+                               .marked = upgrade_.marked_by(context_.self()),
+                               .state = {context_.machine.slot().number, context_.machine.hash()},
+                               .marked_too = upgrade_.marked_too(context_.globals())});
 }
 
 proto::MemberReport ReportExchange::own_report() const {
     const LocalHealth& health = context_.health;
-    return {.applied = context_.machine.applied(),
+    return {.applied = context_.machine.slot().number,
             .client_address = context_.config.client_address,
             .version = proto::with_levels(context_.config.version, context_.config.newest_level),
             .hashes = comparison_.hashes().latest(),
-            .durable = context_.durable_applied,
+            .durable = context_.durable_slot.number,
             .lacks_room = health.held_back_since.has_value() || health.overloaded ||
                           health.volume != VolumeState::roomy,
             .spares_room = health.spares_room,
             .volume = health.volume,
-            .needs_snapshot = snapshots_.is_needed()};
+            .needs_snapshot = snapshots_.is_needed(),
+            .batched = context_.globals().batched};
 }
 
 void ReportExchange::receive(MemberId from, proto::MemberReport report) {

@@ -33,6 +33,7 @@ public:
         std::uint64_t ticket{};
         Submission submission{};
         paxos::Tick since{};
+        std::uint64_t cost{};
 
         std::chrono::milliseconds waited(paxos::Tick now) const {
             return std::chrono::milliseconds(now - since);

@@ -54,11 +54,13 @@ private:
         std::uint64_t ticket{};  // A filler has ticket 0.
         statemachine::RequestId request{};
         Bytes entry{};
+        std::uint64_t weight{};  // See Proposals::weight_of().
         paxos::Tick received_at{};
         paxos::Tick deadline{};
         paxos::Tick last_sent{};
         bool sent{};
         statemachine::DurationMs wait{};
+        std::chrono::milliseconds queue_for{};
         std::optional<std::weak_ptr<void>> asker{};
 
         bool is_filler() const { return ticket == 0; }
@@ -66,7 +68,7 @@ private:
         bool is_abandoned() const { return asker && asker->expired(); }
     };
 
-    void start(std::uint64_t ticket, Submission&& submission);
+    void start(std::uint64_t ticket, Submission&& submission, std::uint64_t cost);
     std::size_t reserve_for(const statemachine::Caller& caller) const;
     bool is_urgent(const Submission& submission) const;
     bool reserve_number(bool for_filler, std::size_t reserve);

@@ -143,7 +143,8 @@ bool LeaseRequests::on_confirmed(const paxos::ReadConfirmed& confirmed) {
 }
 
 void LeaseRequests::serve_confirmed() {
-    while (!confirmed_at_.empty() && confirmed_at_.begin()->first <= context_.machine.applied()) {
+    while (!confirmed_at_.empty() &&
+           confirmed_at_.begin()->first <= context_.machine.slot().number) {
         const std::uint64_t id = confirmed_at_.extract(confirmed_at_.begin()).mapped();
         if (const auto renewal = keep_alives_.extract(id)) {
             deliver(renewal.mapped().from, renew(renewal.mapped().request));

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/leader/lease_book.h"
 #include "statemachine/client_response.h"
 #include "statemachine/rules/rules.h"
 
@@ -18,6 +19,8 @@ constexpr std::uint64_t retry_interval_ms = 1'000;
 // A failed proxy abandons thousands of waits at once, and other clients need their share of the
 // log.
 constexpr std::size_t leaves_per_check_max = 256;
+// A client that does not know its session has this long to repeat its request after a failure.
+constexpr statemachine::DurationMs failover_ms = 10'000;
 
 }  // namespace
 
@@ -75,6 +78,13 @@ LockWaits::LockWaits(const Context& context, const PeerHealth& peers, Turn& turn
     for (const auto& waiter : context.machine.waiters()) abandoned_.track(waiter);
 }
 
+void LockWaits::drop_wait_under_load(Command& command) const {
+    const bool is_full = size_ >= context_.config.limits.waits;
+    if (!is_full && admission_.lanes_for(command, context_.machine).empty()) return;
+    if (auto* one = std::get_if<statemachine::AcquireLock>(&command)) one->wait = 0;
+    if (auto* several = std::get_if<statemachine::AcquireLocks>(&command)) several->wait = 0;
+}
+
 LockAdmissionQueue::Lanes LockWaits::on_arrival(std::uint64_t ticket, const Command& command) {
     const auto acquire = acquire_of(command);
     if (acquire && acquire->wait > 0) abandoned_.on_arrived(ticket, context_.now);
@@ -109,7 +119,7 @@ void LockWaits::add(Client client, const Command& command, const Applied& applie
         return turn_.respond(wait.client.ticket, Executed{.revision = applied.revision,
                                                           .repeated = applied.repeated,
                                                           .outcome = *std::move(over),
-                                                          .applied = machine.applied(),
+                                                          .applied = machine.revision(),
                                                           .over = true,
                                                           .certified = applied.certified});
     }
@@ -202,7 +212,7 @@ LockHeld LockWaits::held_by_others(const std::string& lock) const {
 }
 
 void LockWaits::respond(const Wait& wait, Outcome outcome, bool repeated) {
-    const Revision applied = context_.machine.applied();
+    const Revision applied = context_.machine.revision();
     const auto* granted = std::get_if<LockGranted>(&outcome);
     const Revision revision = granted != nullptr ? granted->token : applied;
     turn_.respond(wait.client.ticket, Executed{.revision = revision,
@@ -219,7 +229,13 @@ void LockWaits::expire(const Expiry& expiry) {
             const bool has_gone = client.asker && client.asker->expired();
             if (has_gone) disconnected_.insert(it->first);
             if (!expiry.is_past(client.deadline) && !has_gone && !expiry.is_cut_off) return false;
-            turn_.respond(client.ticket, Failure{Failure::Kind::outcome_unknown});
+            if (client.takes_over && !has_gone && !expiry.is_cut_off && !expiry.has_left) {
+                const Place& place = it->second;
+                const auto position = context_.machine.position(place.lock, place.session);
+                respond(wait, LockQueued{wait.attempt, position, place.session});
+            } else {
+                turn_.respond(client.ticket, Failure{Failure::Kind::outcome_unknown});
+            }
             return true;
         });
         it = it->second.waits.empty() ? places_.erase(it) : std::next(it);
@@ -231,20 +247,27 @@ std::vector<statemachine::LeaveQueue> LockWaits::due_removals() {
     if (abandoned_.empty()) return {};
     const auto unasked = [this](const statemachine::Waiter& waiter) -> std::optional<paxos::Tick> {
         const bool is_own = waiter.member == context_.self().number;
-        // A member's failure does not show that its client has gone, and the client may take long
-        // to notice it. A session that exists only for its locks expires if the client has gone,
-        // unless the acquire has opened it: its ID is then the place, and its TTL does not run yet.
-        if (!(is_own && disconnected_.contains(waiter.place)) && waiter.session != waiter.place) {
-            const auto session = context_.machine.session(waiter.session);
-            if (session != nullptr && session->ends_with_locks) return std::nullopt;
+        // Only a closed connection shows that a client has gone. After a member's failure or a lost
+        // response, the client may take long to notice.
+        std::uint64_t grace_ms = 0;
+        if (!(is_own && disconnected_.contains(waiter.place))) {
+            if (!is_opening_wait(waiter)) {
+                // A session that exists only for its locks expires if the client has gone.
+                const auto session = context_.machine.session(waiter.session);
+                if (session != nullptr && session->ends_with_locks) return std::nullopt;
+            } else if (!waiter.idempotency_key.empty() && waiter.leave_after < failover_ms) {
+                grace_ms = static_cast<std::uint64_t>(failover_ms - waiter.leave_after);
+            }
         }
         if (is_own) {
-            return places_.contains(waiter.place) ? std::nullopt : std::optional(context_.now);
+            if (places_.contains(waiter.place)) return std::nullopt;
+            return context_.now + grace_ms;
         }
         const paxos::Tick heard = std::max(
             context_.term.began_at(), peers_.last_contact({waiter.member}).value_or(paxos::Tick{}));
         const bool is_silent = context_.now - heard > PeerHealth::overdue_ms;
-        return context_.term.is_established() && is_silent ? std::optional(heard) : std::nullopt;
+        if (!context_.term.is_established() || !is_silent) return std::nullopt;
+        return heard + grace_ms;
     };
     return abandoned_.due(context_.now, unasked);
 }

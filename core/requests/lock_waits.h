@@ -71,10 +71,14 @@ public:
         std::uint64_t ticket{};
         paxos::Tick deadline{};
         std::optional<std::weak_ptr<void>> asker{};  // See Submission.
+        bool takes_over{};  // At the deadline, it gets its session and continues the wait in it.
     };
 
     LockWaits(const Context& context, const PeerHealth& peers, Turn& turn);
 
+    // Turns an acquire with an optional wait into one that does not wait, if the wait could make
+    // this member delay or reject the request.
+    void drop_wait_under_load(statemachine::Command& command) const;
     // Every command passes here. If it must queue for contended locks, this returns their lanes,
     // and the caller gives it to admission().
     LockAdmissionQueue::Lanes on_arrival(std::uint64_t ticket,

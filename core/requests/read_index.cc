@@ -16,7 +16,8 @@ void ReadIndex::fail(std::uint64_t ticket, Failure failure) {
 }
 
 void ReadIndex::add(std::uint64_t ticket, const ReadOptions& options) {
-    if (unconfirmed_.size() + ready_at_.size() >= context_.config.limits.reads) {
+    if (unconfirmed_.size() + awaiting_slot_.size() + awaiting_revision_.size() >=
+        context_.config.limits.reads) {
         return fail(ticket, {Failure::Kind::overloaded});
     }
     if (context_.has_left() && (!options.stale || options.watches)) {
@@ -25,7 +26,7 @@ void ReadIndex::add(std::uint64_t ticket, const ReadOptions& options) {
     const Read read{ticket, options.min_revision, context_.now,
                     deadline_after(context_.now, options.timeout)};
     if (options.stale) {
-        ready_at_.emplace(options.min_revision, read);
+        awaiting_revision_.emplace(options.min_revision, read);
     } else {
         unconfirmed_.emplace_hint(unconfirmed_.end(), request_confirmation(), read);
     }
@@ -34,30 +35,36 @@ void ReadIndex::add(std::uint64_t ticket, const ReadOptions& options) {
 void ReadIndex::on_confirmed(const paxos::ReadConfirmed& confirmed) {
     const auto read = unconfirmed_.find(confirmed.read);
     if (read == unconfirmed_.end()) return;  // The read has timed out.
-    read->second.confirmed = true;
-    ready_at_.emplace_hint(
-        ready_at_.end(), std::max(confirmed.index.number, read->second.min_revision), read->second);
+    awaiting_slot_.emplace_hint(awaiting_slot_.end(), confirmed.index, read->second);
     unconfirmed_.erase(read);
 }
 
 // An index may point at a proposal that only its leader knew. Under another leader that slot may
 // never be reached.
 void ReadIndex::on_new_leader() {
-    const auto known = replica_.known_chosen().number;
-    std::erase_if(ready_at_, [&](const auto& entry) {
-        const Read& read = entry.second;
-        if (!read.confirmed || entry.first <= std::max(known, read.min_revision)) return false;
-        unconfirmed_.emplace(request_confirmation(), read);
+    std::erase_if(awaiting_slot_, [&](const auto& entry) {
+        if (entry.first <= replica_.known_chosen()) return false;
+        unconfirmed_.emplace(request_confirmation(), entry.second);
         return true;
     });
 }
 
 void ReadIndex::serve_ready() {
-    while (!ready_at_.empty() && ready_at_.begin()->first <= context_.machine.applied()) {
-        ++served_;
-        turn_.answers.emplace_back(Turn::ReadReady{ready_at_.begin()->second.ticket, {}});
-        ready_at_.erase(ready_at_.begin());
+    const auto serve_through = [this](auto& reads, auto reached) {
+        while (!reads.empty() && reads.begin()->first <= reached)
+            serve(reads.extract(reads.begin()).mapped());
+    };
+    serve_through(awaiting_slot_, context_.machine.slot());
+    serve_through(awaiting_revision_, context_.machine.revision());
+}
+
+void ReadIndex::serve(const Read& read) {
+    if (read.min_revision > context_.machine.revision()) {
+        awaiting_revision_.emplace(read.min_revision, read);
+        return;
     }
+    ++served_;
+    turn_.answers.emplace_back(Turn::ReadReady{read.ticket, {}});
 }
 
 void ReadIndex::expire(const Expiry& expiry) {
@@ -68,17 +75,21 @@ void ReadIndex::expire(const Expiry& expiry) {
         cancel_confirmation(entry.first);
         return true;
     });
-    const statemachine::Revision applied = context_.machine.applied();
-    std::erase_if(ready_at_, [&](const auto& entry) {
-        // This read is served at the end of the turn, even if its timeout is zero.
-        if (entry.first <= applied) return false;
-        const Read& read = entry.second;
+    const statemachine::Revision applied = context_.machine.revision();
+    const auto expires = [&](const Read& read) {
         // A stopping member may never reach the revision, but another member can wait for it.
         const bool is_abandoned =
             expiry.has_left || (context_.health.shutting_down && read.min_revision > applied);
         if (!expiry.is_past(read.deadline) && !is_abandoned) return false;
         fail(read.ticket, {is_abandoned ? Failure::Kind::shutting_down : Failure::Kind::timed_out});
         return true;
+    };
+    // The others are served at the end of the turn, even if their timeout is zero.
+    std::erase_if(awaiting_slot_, [&](const auto& entry) {
+        return entry.first > context_.machine.slot() && expires(entry.second);
+    });
+    std::erase_if(awaiting_revision_, [&](const auto& entry) {
+        return entry.first > applied && expires(entry.second);
     });
 }
 

@@ -36,17 +36,19 @@ private:
         statemachine::Revision min_revision{};
         paxos::Tick received_at{};
         paxos::Tick deadline{};
-        bool confirmed{};  // The read waits for the index of a leader.
     };
 
+    void serve(const Read& read);
     void fail(std::uint64_t ticket, Failure failure);
 
     const Context& context_;
     paxos::Replica& replica_;
     Turn& turn_;
     std::uint64_t last_id_ = 0;
-    std::map<std::uint64_t, Read> unconfirmed_;             // By the ID of the confirmation.
-    std::multimap<statemachine::Revision, Read> ready_at_;  // By the slot that must be applied.
+    // A read passes through these three in order. A stale read skips the first two.
+    std::map<std::uint64_t, Read> unconfirmed_;  // By the ID of the confirmation.
+    std::multimap<Slot, Read> awaiting_slot_;
+    std::multimap<statemachine::Revision, Read> awaiting_revision_;
     std::uint64_t served_ = 0;
 };
 

@@ -40,7 +40,7 @@ SnapshotSink::Question SnapshotSink::ask(Tick now) {
 
 std::optional<SnapshotSink::Question> SnapshotSink::tick(const std::vector<MemberId>& others,
                                                          Slot prefix, Tick now) {
-    if (complete_ && complete_->applied() <= prefix.number) complete_.reset();
+    if (complete_ && complete_->slot() <= prefix) complete_.reset();
     if (!source_) return std::nullopt;
     const bool overtaken = applied_ == 0 ? prefix > wanted_at_ : prefix.number >= applied_;
     if (overtaken) {
@@ -123,7 +123,7 @@ bool SnapshotSink::load(proto::SnapshotChunk& chunk) {
     }
     if (chunk.globals.empty()) return true;
     const auto globals = proto::decode_globals(chunk.globals);
-    return globals && globals->applied == applied_ && globals->alpha == alpha_ &&
+    return globals && globals->slot.number == applied_ && globals->alpha == alpha_ &&
            std::ranges::all_of(globals->epochs, has_voter) && loading_->finish_load(*globals) &&
            loading_->hash() == chunk.hash;
 }

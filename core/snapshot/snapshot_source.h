@@ -16,7 +16,8 @@ namespace gavel::core {
 class SnapshotReader {
 public:
     virtual ~SnapshotReader() = default;
-    virtual std::uint64_t applied() const = 0;
+    virtual std::uint64_t applied() const = 0;  // This is a slot.
+    virtual statemachine::Revision revision() const = 0;
     virtual statemachine::FormatLevel level() const = 0;
     // What follows `after`. Nothing: it cannot be read. By one thread at a time.
     virtual std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) = 0;

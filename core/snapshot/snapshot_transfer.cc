@@ -29,7 +29,7 @@ void SnapshotTransfer::fetch_from(MemberId source) {
 }
 
 void SnapshotTransfer::fetch_if_faster() {
-    if (context_.machine.applied() != 0 || learning_suspended_until_) return;
+    if (context_.machine.slot().number != 0 || learning_suspended_until_) return;
     const paxos::Replica& replica = context_.replica;
     if (replica.known_chosen() <= replica.chosen_prefix() + context_.config.limits.replayed) return;
     // A follower that this member has met is probably reachable, and less busy than the leader.
@@ -59,11 +59,11 @@ void SnapshotTransfer::tick() {
 
 bool SnapshotTransfer::suspends_learning() const {
     return learning_suspended_until_ && context_.now < *learning_suspended_until_ &&
-           context_.machine.applied() == 0 && sink_.source();
+           context_.machine.slot().number == 0 && sink_.source();
 }
 
 bool SnapshotTransfer::take_caught_up() {
-    return context_.machine.applied() >= context_.replica.known_chosen().number &&
+    return context_.machine.slot().number >= context_.replica.known_chosen().number &&
            std::exchange(is_catching_up_, false);
 }
 
@@ -75,7 +75,7 @@ bool SnapshotTransfer::update_need() {
 void SnapshotTransfer::deliver() {
     if (is_deferred_) return;
     auto whole = sink_.take();
-    if (!whole || whole->applied() <= context_.replica.chosen_prefix().number) return;
+    if (!whole || whole->slot().number <= context_.replica.chosen_prefix().number) return;
     // The state of another bootstrap may be at a later slot, but holds nothing of this cluster.
     const auto founded_at = context_.globals().founded_at;
     if (founded_at != 0 && whole->globals().founded_at != founded_at) return;

@@ -11,12 +11,13 @@ using Fate = Turn::Named::Fate;
 ExecutionQueue::ExecutionQueue(const Context& context, Turn& turn)
     : context_(context), turn_(turn) {
     for (const paxos::Slot slot : context.config.skipped) {
-        const bool behind = slot.number <= context.machine.applied();
+        const bool behind = slot <= context.machine.slot();
         turn.named.push_back({slot, behind ? Fate::behind : Fate::awaited});
     }
 }
 
 void ExecutionQueue::push(paxos::Chosen&& chosen) {
+    commands_ += proto::command_count(chosen.value);
     bytes_ += chosen.value.command.size();
     chosen_.push_back(std::move(chosen));
 }
@@ -24,13 +25,14 @@ void ExecutionQueue::push(paxos::Chosen&& chosen) {
 paxos::Chosen ExecutionQueue::pop() {
     paxos::Chosen first = std::move(chosen_.front());
     chosen_.pop_front();
+    commands_ -= proto::command_count(first.value);
     bytes_ -= first.value.command.size();
     return first;
 }
 
 bool ExecutionQueue::is_far_behind() const {
     const CoreLimits& limits = context_.config.limits;
-    return chosen_.size() > limits.unexecuted || bytes_ > limits.unexecuted_bytes;
+    return commands_ > limits.unexecuted || bytes_ > limits.unexecuted_bytes;
 }
 
 void ExecutionQueue::begin_turn() {
@@ -48,19 +50,17 @@ bool ExecutionQueue::has_due() const {
 
 // A command that can be decoded is executed even if its slot is named as skipped. Otherwise the
 // members that have the option would differ from those that do not.
-Result<statemachine::Entry> ExecutionQueue::decode_first() {
+std::vector<std::optional<statemachine::Entry>> ExecutionQueue::decode_first() {
     const paxos::Chosen& first = chosen_.front();
     const CoreConfig& config = context_.config;
-    const bool is_empty = first.value.is_noop();
-    auto entry = is_empty ? make_error_code(boost::system::errc::no_message)
-                          : proto::decode_entry(first.value.command.view(), config.newest_level);
+    auto [entries, has_undecodable] = proto::decode_slot(first.value, config.newest_level);
     if (config.skipped.contains(first.slot)) {
-        const Fate without_command = is_empty ? Fate::empty : Fate::skipped;
-        turn_.named.push_back({first.slot, entry ? Fate::executed : without_command});
-    } else if (!entry && !is_empty) {
+        const Fate if_decoded = first.value.is_noop() ? Fate::empty : Fate::executed;
+        turn_.named.push_back({first.slot, has_undecodable ? Fate::skipped : if_decoded});
+    } else if (has_undecodable) {
         undecodable_.insert(first.slot);
     }
-    return entry;
+    return std::move(entries);
 }
 
 // The other members first learn that a long command is chosen. All then execute it at the same

@@ -22,13 +22,9 @@ Replay::Entries Replay::decode(std::span<const paxos::Value> values,
     Entries entries;
     entries.reserve(values.size());
     for (const paxos::Value& value : values) {
-        if (value.is_noop()) {
-            entries.emplace_back();
-            continue;
-        }
-        auto entry = proto::decode_entry(value.command.view(), level);
-        if (!entry) break;
-        entries.emplace_back(std::move(*entry));
+        proto::SlotCommands commands = proto::decode_slot(value, level);
+        if (commands.has_undecodable) break;
+        entries.push_back(std::move(commands));
     }
     return entries;
 }
@@ -37,9 +33,14 @@ void Replay::execute(const Entries& entries, Machine& machine,
                      const std::function<void(Rows)>& changed) {
     if (machine.globals().founded_at == 0) replayed_.disk_lacks_bootstrap = true;
     Rows rows;
-    for (const auto& entry : entries) {
-        const statemachine::Revision slot = machine.applied() + 1;
-        if (entry) {
+    for (const proto::SlotCommands& commands : entries) {
+        const Slot slot = machine.slot().next();
+        machine.prefetch(commands.entries);
+        for (const auto& entry : commands.entries) {
+            if (!entry) {
+                machine.apply_noop(slot);
+                continue;
+            }
             replayed_.cost += machine.cost_of(entry->command, entry->caller);
             auto applied = machine.apply(slot, *entry);
             replayed_.cost += cost_of_changes(applied);
@@ -47,18 +48,15 @@ void Replay::execute(const Entries& entries, Machine& machine,
                 changed(std::exchange(rows, {}));
             rows.reserve(rows_per_batch);
             std::ranges::move(applied.changed, std::back_inserter(rows));
-        } else {
-            machine.apply_noop(slot);
         }
-        if (slot % HashBook::every_slots == 0) replayed_.hashes.push_back({slot, machine.hash()});
+        replayed_.commands += commands.entries.size();
+        if (slot.number % HashBook::every_slots == 0)
+            replayed_.hashes.push_back({slot.number, machine.hash()});
     }
     replayed_.slots += entries.size();
     changed(std::move(rows));
 }
 
-void Replay::mark_dirty(Rows rows) const {
-    DirtyRows& dirty = *replayed_.dirty;
-    for (statemachine::Row& row : rows) dirty.mark(std::move(row));
-}
+void Replay::mark_dirty(Rows rows) const { replayed_.dirty->mark(rows); }
 
 }  // namespace gavel::core

@@ -3,12 +3,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
 #include "core/state/unwritten_state.h"
 #include "paxos/types.h"
+#include "proto/codec.h"
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"
 
@@ -17,6 +17,7 @@ namespace gavel::core {
 // What a machine has executed beyond the state on the disk, before it is passed to a Core.
 struct Replayed {
     std::uint64_t slots{};
+    std::uint64_t commands{};
     std::uint64_t cost{};
     bool disk_lacks_bootstrap{};
     std::vector<proto::StateHash> hashes{};
@@ -28,10 +29,10 @@ struct Replayed {
 // rest.
 class Replay {
 public:
-    using Entries = std::vector<std::optional<statemachine::Entry>>;  // An empty entry is a no-op.
+    using Entries = std::vector<proto::SlotCommands>;  // One for each slot.
     using Rows = std::vector<statemachine::Row>;
 
-    // Stops before the first command that a program of that level cannot decode.
+    // Stops before the first slot that a program of that level cannot decode.
     static Entries decode(std::span<const paxos::Value> values, statemachine::FormatLevel level);
     // Executes the entries in the machine's next slots. The rows that `changed` receives must be
     // passed to mark_dirty() in the same order.

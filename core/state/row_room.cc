@@ -29,6 +29,9 @@ struct Content {
         }
         return bytes;
     }
+    std::uint64_t operator()(const Ptr<LogSegment>& segment) const {
+        return fixed + segment->records.size();
+    }
     std::uint64_t operator()(const Ptr<Schema>& schema) const {
         return fixed + schema->text.size();
     }

@@ -5,7 +5,6 @@
 namespace gavel::core {
 
 using paxos::MemberId;
-using statemachine::Revision;
 
 StateComparison::StateComparison(const Context& context, const PeerHealth& peers,
                                  const FormatUpgrade& upgrade, Turn& turn,
@@ -26,7 +25,7 @@ void StateComparison::on_report(MemberId from, const std::vector<proto::StateHas
 }
 
 void StateComparison::on_current_hash(MemberId from, const proto::StateHash& state) {
-    if (state.slot == context_.machine.applied() && context_.globals().leader_start != 0) {
+    if (state.slot == context_.machine.slot().number && context_.globals().leader_start != 0) {
         hashes_.compare_now(from, state, context_.machine.hash());
     }
 }
@@ -38,26 +37,25 @@ void StateComparison::check_for_divergence() {
 }
 
 // New programs may share a bug, so their agreement is not enough while an old one is present.
-Revision StateComparison::compared() const {
-    const Revision by_majority =
-        hashes_.equal_through(context_.governing(), {context_.machine.applied()}).number;
+Slot StateComparison::compared() const {
+    const Slot by_majority = hashes_.equal_through(context_.governing(), context_.machine.slot());
     return std::min(by_majority, compared_with_old_programs().value_or(by_majority));
 }
 
 // Returns the latest slot at which an older program had this member's state, or none if no such
 // member is in touch. During an upgrade, a member that has not reported yet may be one.
-std::optional<Revision> StateComparison::compared_with_old_programs() const {
+std::optional<Slot> StateComparison::compared_with_old_programs() const {
     constexpr std::uint64_t away_after_ms = 5'000;
     const statemachine::FormatLevel newest = context_.config.newest_level;
     if (context_.globals().level == newest) return std::nullopt;
-    std::optional<Revision> latest;
+    std::optional<Slot> latest;
     for (const auto& member : context_.globals().epochs.back().members) {
         const MemberId id{member.id};
         const paxos::Tick since = peers_.last_contact(id).value_or(context_.started_at);
         if (upgrade_.newest_of(id) >= newest || context_.now - since > away_after_ms) continue;
         // Only a new program is compared before its first report, and that does not count.
         const bool has_reported = upgrade_.newest_of(id) != 0;
-        latest = std::max(latest.value_or(0), has_reported ? hashes_.equal_with(id).number : 0);
+        latest = std::max(latest.value_or(Slot{}), has_reported ? hashes_.equal_with(id) : Slot{});
     }
     return latest;
 }

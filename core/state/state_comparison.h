@@ -27,12 +27,12 @@ public:
     void on_rollback(paxos::MemberId peer);
 
     // Up to this slot a majority is known to have this member's state.
-    statemachine::Revision compared() const;
+    Slot compared() const;
     const HashBook& hashes() const { return hashes_; }
 
 private:
     void check_for_divergence();
-    std::optional<statemachine::Revision> compared_with_old_programs() const;
+    std::optional<Slot> compared_with_old_programs() const;
 
     const Context& context_;
     const PeerHealth& peers_;

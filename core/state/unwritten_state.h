@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -64,7 +65,8 @@ public:
     DirtyRows(const DirtyRows&) = delete;
     DirtyRows& operator=(const DirtyRows&) = delete;
 
-    void mark(statemachine::Row&& row);
+    // Moves the rows out of the span, in order.
+    void mark(std::span<statemachine::Row> rows);
     // Returns each key once, in no particular order.
     RowBlocks take();
     // No commit so far has a row that a later revision created.
@@ -82,28 +84,31 @@ private:
         mutable std::uint32_t bytes{};
     };
     struct Hash {
+        using is_transparent = void;
         using is_avalanching = void;
+        std::size_t operator()(std::uint64_t hash) const { return hash; }
         std::size_t operator()(const Place& place) const { return place.hash; }
     };
     struct SameKey {
+        using is_transparent = void;
         const RowBlocks* rows{};
+        bool operator()(std::uint64_t hash, const Place& place) const { return hash == place.hash; }
         bool operator()(const Place& one, const Place& other) const {
             return one.hash == other.hash && (*rows)[one.at].key == (*rows)[other.at].key;
         }
     };
     using Index = boost::unordered_flat_set<Place, Hash, SameKey>;
 
+    void prefetch(std::span<const std::uint64_t> hashes);
     void merge(const Place& latest);
-    Index& index_for(statemachine::Table table, std::uint64_t hash);
+    Index& index_for(std::uint64_t hash);
     std::uint32_t store(statemachine::Row&& row);
 
     RowBlocks rows_;
     std::vector<std::uint32_t> holes_;  // These rows are unused, and new rows replace them.
-    // Nearly every command changes this small table. A separate index stays in the cache.
-    Index history_index_{0, Hash{}, SameKey{&rows_}};
-    // Clients wait while a hash table grows, so the other rows are spread over many small ones.
+    // Clients wait while a hash table grows, so the rows are spread over many small ones.
     static constexpr std::size_t shard_count = 32;
-    std::vector<Index> other_indexes_{shard_count, Index(0, Hash{}, SameKey{&rows_})};
+    std::vector<Index> indexes_{shard_count, Index(0, Hash{}, SameKey{&rows_})};
     std::uint64_t bytes_ = 0;
     statemachine::Revision taken_through_ = UINT64_MAX;
 };
@@ -130,8 +135,10 @@ public:
     UnwrittenState(std::unique_ptr<DirtyRows> rows, std::uint64_t cost)
         : dirty_(std::move(rows)), cost_(cost) {}
 
-    // Takes over the rows of one command, and announces its changes in the turn.
+    // Takes over the rows of one command, and announces a change of schemas in the turn.
     void add(std::vector<statemachine::Row>&& rows, std::uint64_t cost, Turn& turn);
+    // Call this after the last command of each slot, and before anything below.
+    void end_slot();
 
     StateBatch take_batch(const statemachine::Machine& machine);
     StateBatch take_whole(const statemachine::Machine& machine);
@@ -142,6 +149,7 @@ public:
 
 private:
     std::unique_ptr<DirtyRows> dirty_;
+    std::vector<statemachine::Row> of_slot_;
     std::uint64_t cost_;
 };
 

@@ -32,17 +32,24 @@ void tidy_names(std::vector<std::string>& prefixes, std::vector<std::string>& na
 
 }  // namespace
 
-statemachine::Revision WatchFilter::history_floor(const statemachine::Machine& state) const {
+std::vector<statemachine::Selector> WatchFilter::selectors() const {
     using Kind = Subject::Kind;
-    statemachine::Revision floor = members ? state.history_floor({Kind::member, {}}, false) : 0;
-    const auto include = [&](Kind kind, const std::vector<std::string>& names, bool is_prefix) {
-        for (const std::string& name : names)
-            floor = std::max(floor, state.history_floor({kind, name}, is_prefix));
+    std::vector<statemachine::Selector> all;
+    if (members) all.push_back({{Kind::member, {}}, false});
+    const auto include = [&all](Kind kind, const std::vector<std::string>& names, bool is_prefix) {
+        for (const std::string& name : names) all.push_back({{kind, name}, is_prefix});
     };
     include(Kind::key, prefixes, true);
     include(Kind::key, keys, false);
     include(Kind::lock, locks, true);
     include(Kind::lock, lock_names, false);
+    return all;
+}
+
+statemachine::Revision WatchFilter::history_floor(const statemachine::Machine& state) const {
+    statemachine::Revision floor = 0;
+    for (const auto& [subject, is_prefix] : selectors())
+        floor = std::max(floor, state.history_floor(subject, is_prefix));
     return floor;
 }
 

@@ -26,6 +26,8 @@ struct WatchFilter {
     // Of a filter that is tidy.
     bool matches(const statemachine::EventBody& body) const;
     bool matches_lock(std::string_view name) const;
+    // The result points into this filter.
+    std::vector<statemachine::Selector> selectors() const;
     // Returns the revision above which the history has every change that matches.
     statemachine::Revision history_floor(const statemachine::Machine& state) const;
     auto operator<=>(const WatchFilter&) const = default;

@@ -95,7 +95,7 @@ void WatchSnapshot::read_members(const Machine& state, Piece& piece) {
     static_assert(fields_of<statemachine::MemberEvent> == 7);
     const auto& epoch = state.globals().epochs.back();
     for (const auto& member : epoch.members) {
-        add(piece, state.applied(),
+        add(piece, state.revision(),
             MemberEvent{.member = member.id,
                         .name = member.name,
                         .peer_address = member.peer_address,

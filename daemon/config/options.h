@@ -57,7 +57,7 @@ struct Options {
     std::chrono::milliseconds drain_time{};
 
     paxos::Options protocol{};
-    std::uint64_t log_retention = 100'000;  // Entries kept behind the applied slot for followers.
+    std::uint64_t log_retention = 100'000;  // Commands that are kept for lagging members.
     std::uint64_t log_map_bytes = 16ULL << 30;
     std::uint64_t state_map_bytes = 16ULL << 30;
     std::uint64_t peer_queue_bytes = 32ULL << 20;

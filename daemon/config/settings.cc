@@ -321,7 +321,7 @@ std::vector<Setting> identity_settings(Options& o) {
          "which may repeat those of an earlier cluster. It has no effect on an existing cluster.",
          bind_choice(o.begins_by_clock, {{"clock", true}, {"1", false}})},
         {"alpha",
-         "Maximum number of commands being replicated at once (the pipeline window). It must be "
+         "Maximum number of slots being replicated at once (the pipeline window). It must be "
          "the same on all initial members and cannot be changed later. Range: 1 to 4096.",
          {"N", with_field(o, set_alpha),
           [&o] { return std::to_string(o.alpha.value_or(alpha_default)); }}},
@@ -402,7 +402,7 @@ std::vector<Setting> replication_settings(Options& o) {
          {"leader|broadcast|set:K", with_field(o, set_learner_mode),
           with_field(o, show_learner_mode)}},
         {"log-retention",
-         "Number of applied log entries kept so that lagging members can catch up without a "
+         "Number of applied commands that the log keeps for lagging members to catch up without a "
          "snapshot. Up to 8 times as many are kept for a lagging member that is connected.",
          bind_number(o.log_retention, as_count, 1'000, 100'000'000)},
         {"log-map-size",

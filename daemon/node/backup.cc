@@ -116,7 +116,7 @@ public:
     // Once all frames are there.
     Result<Backup, ConfigError> finish(std::uint64_t digest) {
         if (!hash_) return ConfigError{"the backup contains no state"};
-        if (!loaded_ || machine_->applied() != header_->applied ||
+        if (!loaded_ || machine_->revision() != header_->applied ||
             machine_->globals().level != header_->format_level) {
             return ConfigError{"the backup is corrupt: its state does not match its hash"};
         }

@@ -25,7 +25,7 @@ struct BackupHeader {
     std::uint64_t alpha{};
     std::uint16_t member{};  // Who made it.
     std::string name{};
-    std::uint64_t applied{};
+    statemachine::Revision applied{};
 
     bool operator==(const BackupHeader&) const = default;
 };
@@ -40,6 +40,7 @@ public:
         : snapshot_(std::move(snapshot)) {}
 
     std::uint64_t applied() const override { return snapshot_->applied(); }
+    statemachine::Revision revision() const override { return snapshot_->revision(); }
     statemachine::FormatLevel level() const override { return snapshot_->level(); }
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override;
 

@@ -12,9 +12,10 @@ namespace gavel::daemon {
 
 // Decides when the state's writer works, so that it delays neither the log nor the core:
 //  1. A commit is due after many commands, much data or a long time. Rare commits cost less per
-//     command, but a start replays the log after the last one. Each member commits at other slots;
-//     otherwise the p99.9 latency of puts is 16% higher. Bulk commands are committed sooner;
-//     otherwise large deletes are 9% slower, and a light client's p99 next to them is 8% higher.
+//     command, but a start replays the log after the last one. Each member commits at other
+//     revisions; otherwise the p99.9 latency of puts is 16% higher. Bulk commands are committed
+//     sooner; otherwise large deletes are 9% slower, and a light client's p99 next to them is 8%
+//     higher.
 //  2. While commands arrive and nothing is urgent, the writer rests three times as long as it
 //     works. At full speed it takes a processor and the whole disk, and log syncs queue behind it.
 //     When all members commit at once, the p99 latency of puts is 7 times as high without rests.
@@ -32,7 +33,7 @@ public:
     static constexpr std::uint64_t weight_max = 128U << 20U;  // See statemachine/rules/rules.h.
 
     struct Unwritten {
-        std::uint64_t from{};  // This is the slot of the state on disk.
+        std::uint64_t from{};  // This is the revision of the state on disk.
         std::uint64_t to{};
         std::size_t rows{};
         std::uint64_t weight{};

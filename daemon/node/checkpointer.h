@@ -20,8 +20,8 @@ public:
                  Disk& disk, DiskMonitor& monitor, SnapshotServer& snapshots);
 
     // These make commits due until the state on disk has reached the current slot, or that slot.
-    void request_commit() { requested_slot_ = member_.globals().applied; }
-    void request_commit_through(statemachine::Revision slot);
+    void request_commit() { requested_slot_ = member_.globals().slot.number; }
+    void request_commit_through(std::uint64_t slot);
 
     // Returns the format level with which the directory is to be marked.
     statemachine::FormatLevel wanted_level() const;
@@ -41,6 +41,7 @@ private:
 
     void commit(bool is_urgent);
     bool has_used_share(std::uint64_t divisor) const;
+    statemachine::Revision durable_revision() const;
     bool is_space_tight() const;
     bool writer_may_rest();
 
@@ -50,7 +51,7 @@ private:
     Disk& disk_;
     DiskMonitor& monitor_;
     SnapshotServer& snapshots_;
-    statemachine::Revision requested_slot_ = 0;
+    std::uint64_t requested_slot_ = 0;
     std::uint64_t committing_weight_ = 0;  // The commands of the latest commit have this weight.
     Clock::time_point next_mark_at_{};
 };

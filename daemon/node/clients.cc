@@ -106,7 +106,8 @@ void Clients::deliver(core::Turn::Answer&& answer, const Machine& machine) {
 }
 
 bool Clients::deliver(std::vector<core::Turn::Answer> answers, const Machine& machine,
-                      std::chrono::milliseconds reads_time) {
+                      std::chrono::milliseconds reads_time,
+                      std::vector<statemachine::Ptr<statemachine::Change>> changes) {
     for (auto& answer : answers) {
         const auto* read = std::get_if<core::Turn::ReadReady>(&answer);
         if (read == nullptr) {
@@ -119,6 +120,7 @@ bool Clients::deliver(std::vector<core::Turn::Answer> answers, const Machine& ma
             reads_.push_back({read->ticket, Failure{Failure::Kind::overloaded}});
         }
     }
+    publish(std::move(changes));
     const auto end = callbacks_.now() + reads_time;
     serve(reads_, machine, end);
     if (large_reads_.empty()) return reads_.empty();

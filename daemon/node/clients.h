@@ -57,9 +57,11 @@ public:
     // All of a turn. Some reads take long, and meanwhile nobody hears of this member: one is
     // served, and more for as long as that takes no more than `reads_time`. So it is with large
     // ones, which come behind the others and take at most a third of the time. False: the next
-    // call is due at once.
+    // call is due at once. The changes are published before the reads, as core::Gateway promises,
+    // but after the other responses, so that a writer does not wait for the watchers.
     bool deliver(std::vector<core::Turn::Answer> answers, const statemachine::Machine& machine,
-                 std::chrono::milliseconds reads_time);
+                 std::chrono::milliseconds reads_time,
+                 std::vector<statemachine::Ptr<statemachine::Change>> changes = {});
     // No answer comes any more: everyone is told why, and of a command that what becomes of it is
     // not known.
     void fail(core::Failure::Kind why);

@@ -37,8 +37,7 @@ class Disk {
 public:
     using Post = JobQueue::Post;
 
-    Disk(persistence::LogStore log, persistence::StateStore state,
-         statemachine::Revision durable_applied, Post post);
+    Disk(persistence::LogStore log, persistence::StateStore state, Slot durable_slot, Post post);
 
     // The log: `released` gets each message, in order, once all records handed over before it and
     // with it are durable. Without records, and with nothing under way, that is at once.
@@ -76,7 +75,7 @@ public:
     void commit_state(core::StateBatch batch);
     // A step of what the store does between commits, if the writer is idle and there is any.
     void tidy_state();
-    statemachine::Revision durable_applied() const { return durable_applied_; }
+    Slot durable_slot() const { return durable_slot_; }
 
     // Marks the directory with that level, the state before the log: only when state_is_idle(). It
     // may find no room, and marked() then stays as it is.
@@ -182,7 +181,7 @@ private:
     std::optional<core::StateBatch> held_state_;
     std::uint64_t state_bytes_coming_ = 0;
     std::uint64_t held_until_ = 0;  // The batch that must be durable first.
-    statemachine::Revision durable_applied_;
+    Slot durable_slot_;
     statemachine::FormatLevel marked_ = log_.marked();
     statemachine::FormatLevel state_marked_at_first_ = state_.marked();
     paxos::Slot cut_target_{};

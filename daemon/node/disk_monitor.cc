@@ -13,6 +13,8 @@
 namespace gavel::daemon {
 namespace {
 
+constexpr std::chrono::milliseconds sample_interval{250};
+
 void restrict_huge_pages(const core::MemoryPolicy& policy) {
     if (!policy.affords_huge_pages()) ::prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
 }
@@ -47,8 +49,8 @@ core::DiskObservation DiskMonitor::observe() const {
     core::DiskObservation seen{
         .now = monotonic_now(),
         .budget = disk_.room(),
-        .applied = member_.globals().applied,
-        .durable = disk_.durable_applied(),
+        .applied = member_.globals().slot.number,
+        .durable = disk_.durable_slot().number,
         .log_oldest = disk_.log().oldest().number,
         .log_is_nearly_full = disk_.log_is_nearly_full(),
         .log_is_overloaded = disk_.is_overloaded(),
@@ -88,24 +90,32 @@ core::DiskTransition DiskMonitor::tick() {
     return transition;
 }
 
+void DiskMonitor::start_sampling_memory() {
+    policy_.memory().observe(read_limits_without_freed_pages(), policy_.memory().fetched());
+    next_sample_ = Clock::now() + sample_interval;
+}
+
 // Limits can change while a member runs. Reading a cgroup's statistics can be slow, so that runs on
 // another thread.
 void DiskMonitor::sample_memory() {
-    constexpr std::chrono::milliseconds interval{250};
-    if (is_sampling_ || Clock::now() - sampled_at_ < interval) return;
-    is_sampling_ = true;
-    sampled_at_ = Clock::now();
+    const Clock::time_point now = Clock::now();
+    // A snapshot can fill the memory within one interval, and takes more of it than its size.
+    const bool is_fetching = policy_.memory().fetched() > 0;
+    if (!next_sample_ || (now < *next_sample_ && !is_fetching)) return;
+    next_sample_.reset();
     const auto limits = std::make_shared<std::vector<core::MemoryLimit>>();
     disk_.run_aside([limits] { *limits = read_limits_without_freed_pages(); },
-                    [this, limits, fetched = policy_.memory().fetched()] {
-                        is_sampling_ = false;
+                    [this, now, limits, fetched = policy_.memory().fetched()] {
+                        next_sample_ = now + sample_interval;
                         policy_.memory().observe(*limits, fetched);
                         restrict_huge_pages(policy_.memory());
                     });
 }
 
 void DiskMonitor::add_to(core::Status& status) const {
-    status.durable_applied = disk_.durable_applied();
+    status.durable_slot = disk_.durable_slot();
+    if (const core::Core* running = member_.core())
+        status.durable_applied = running->revisions().revision_at(status.durable_slot);
     status.log_bytes = disk_.log().bytes_used();
     status.log_bytes_max = disk_.log().map_bytes();
     status.log_oldest = disk_.log().oldest().number;

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 
 #include "core/policy/disk_policy.h"
 #include "core/policy/lifecycle.h"
@@ -28,6 +29,8 @@ public:
     core::DiskObservation observe() const;
     core::DiskCondition condition() const { return policy_.assess(observe()); }
 
+    // Measures the memory now, and from then on at some ticks.
+    void start_sampling_memory();
     core::DiskTransition tick();
     void add_to(core::Status& status) const;
 
@@ -41,8 +44,7 @@ private:
     Disk& disk_;
     core::DiskPolicy policy_;
     paxos::Tick measured_at_{};
-    Clock::time_point sampled_at_{};
-    bool is_sampling_ = false;
+    std::optional<Clock::time_point> next_sample_{};  // None while a sample is being taken.
 };
 
 }  // namespace gavel::daemon

@@ -48,7 +48,7 @@ statemachine::Machine blank_machine_of(const NodeOptions& options,
 
 core::Replayed replay_log(const persistence::LogStore& log, statemachine::Machine& machine,
                           const std::set<paxos::Slot>& skipped) {
-    Replay::Entries entries = read_slice(log, {machine.applied() + 1}, skipped);
+    Replay::Entries entries = read_slice(log, machine.slot().next(), skipped);
     if (entries.empty()) return {};
 
     Replay replay;
@@ -63,7 +63,7 @@ core::Replayed replay_log(const persistence::LogStore& log, statemachine::Machin
     };
     for (std::size_t slice = 1; !entries.empty(); ++slice) {
         if (slice % slices_mapped_max == 0) log.release_pages();
-        const paxos::Slot from{machine.applied() + entries.size() + 1};
+        const paxos::Slot from = machine.slot() + entries.size() + 1;
         auto next =
             run_on(reader, [&log, &skipped, from] { return read_slice(log, from, skipped); });
         replay.execute(entries, machine, mark_in_background);
@@ -87,15 +87,15 @@ Result<RecoveredState, persistence::StorageError> recover_state(const NodeOption
     }
     if (error) return *error;
     // A state is written only after the entries that led to it.
-    if (machine.applied() > std::max(log.last().number, state.replaced())) {
+    if (machine.slot().number > std::max(log.last().number, state.replaced())) {
         return persistence::StorageError{
-            .what = "the state is at slot " + std::to_string(machine.applied()) +
+            .what = "the state is at slot " + std::to_string(machine.slot().number) +
                     ", but the log ends earlier, so the log is an outdated copy; remove this "
                     "member and rejoin it with an empty data directory",
             .is_final = true};
     }
     core::Replayed replayed = replay_log(log, machine, options.skipped_slots);
-    auto durable = log.recover({machine.applied()}, {state.replaced()});
+    auto durable = log.recover(machine.slot(), {state.replaced()});
     if (!durable) return durable.error();
     // This comes last, so that a rejected directory stays as its earlier version has left it.
     const auto has_converted = state.convert();
@@ -124,7 +124,7 @@ bool LocalMember::was_removed_before_joining(std::uint16_t other) const {
 }
 
 bool LocalMember::needs_bootstrap() const {
-    const bool took_part = core_ || machine_->applied() != 0 || durable_.promised ||
+    const bool took_part = core_ || machine_->revision() != 0 || durable_.promised ||
                            durable_.attempted || !durable_.log.empty();
     return is_initial_member() && !took_part;
 }

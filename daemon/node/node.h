@@ -26,6 +26,8 @@ public:
         Options options, persistence::LogStore log, persistence::StateStore state);
 
     virtual void start() = 0;
+    // Call this once all threads of the process run: their stacks count against resource limits.
+    virtual void monitor_memory() = 0;
     // It is a founder, and has not taken part in anything yet. From any thread.
     virtual bool waits_for_founders() const = 0;
     // It is not ready any more, and serves all the same. From any thread.

@@ -30,7 +30,7 @@ struct NodeOptions {
     std::string host_name{};
     std::string version{};
     paxos::Options protocol{};
-    std::uint64_t log_retain = 100'000;               // Entries that are kept for lagging members.
+    std::uint64_t log_retain = 100'000;               // Commands that are kept for lagging members.
     std::uint64_t peer_queue_bytes = 32 << 20;        // Bulk data that may wait for one member.
     std::optional<std::chrono::milliseconds> pace{};  // Overrides PeerOptions::pace.
     core::Core::Limits limits{};

@@ -192,20 +192,19 @@ std::uint64_t mapped_bytes_in(const std::string& status) {
 // Resource limits count address space, not pages in use. Thread stacks take their full size of it,
 // and under RLIMIT_AS so do mapped files. The allocator never returns address space, and one of its
 // arenas cannot use what another has retained, so a quarter of the rest is set aside.
-void add_resource_limits(MemoryLimits& limits, const std::filesystem::path& root) {
+void add_resource_limits(MemoryLimits& limits, const std::filesystem::path& root,
+                         const std::string& status) {
     const std::string text = read_kernel_file(root / "proc/self/limits");
     const auto data = labelled_number(text, "Max data size");
     const auto address_space = labelled_number(text, "Max address space");
     if (!data && !address_space) return;
 
-    const std::string status = read_kernel_file(root / "proc/self/status");
-    const std::uint64_t used = labelled_sum(status, {"RssAnon:"}) * proc_kib;
     const std::uint64_t stacks =
         labelled_number(status, "Threads:").value_or(0) *
         labelled_number(text, "Max stack size").value_or(default_stack_bytes);
     const std::uint64_t mapped = mapped_bytes_in(status);
     const auto add = [&](MemoryLimit::Source source, std::uint64_t limit, std::uint64_t taken) {
-        limits.push_back({source, (limit - std::min(limit, taken)) / 4 * 3, used});
+        limits.push_back({source, (limit - std::min(limit, taken)) / 4 * 3});
     };
     if (data) add(MemoryLimit::Source::data_rlimit, *data, stacks);
     if (address_space)
@@ -215,10 +214,15 @@ void add_resource_limits(MemoryLimits& limits, const std::filesystem::path& root
 }  // namespace
 
 std::vector<MemoryLimit> read_memory_limits(const std::filesystem::path& root) {
+    const std::string status = read_kernel_file(root / "proc/self/status");
     MemoryLimits limits;
     add_machine_limit(limits, root);
     add_cgroup_limits(limits, root);
-    add_resource_limits(limits, root);
+    add_resource_limits(limits, root, status);
+    // The kernel updates a cgroup's statistics lazily, so they can miss two seconds of growth. The
+    // figure of the process itself is current.
+    const std::uint64_t own = labelled_sum(status, {"RssAnon:"}) * proc_kib;
+    for (MemoryLimit& limit : limits) limit.used = std::max(limit.used, own);
     return limits;
 }
 

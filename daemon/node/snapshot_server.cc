@@ -56,11 +56,11 @@ void SnapshotServer::on_ask(paxos::MemberId from, const proto::SnapshotAsk& ask)
     source_.on_ask(from, ask, monotonic_now());
 }
 
-void SnapshotServer::request_backup(statemachine::Revision least, statemachine::Revision preferred,
+void SnapshotServer::request_backup(std::uint64_t least, std::uint64_t preferred,
                                     std::chrono::milliseconds timeout,
                                     std::function<void(core::BackupResult)> done) {
     // There is no copy of a state that has never been written.
-    requests_.push_back({.least = std::max<statemachine::Revision>(least, 1),
+    requests_.push_back({.least = std::max<std::uint64_t>(least, 1),
                          .preferred = preferred,
                          .preferred_until = Clock::now() + timeout / 2,
                          .deadline = Clock::now() + timeout,
@@ -78,7 +78,7 @@ void SnapshotServer::serve_requests() {
         if (Clock::now() >= request.preferred_until) request.preferred = 0;
         if (const auto failure = rejection_()) {
             request.done(*failure);
-        } else if (disk_.durable_applied() >= std::max(request.least, request.preferred)) {
+        } else if (disk_.durable_slot().number >= std::max(request.least, request.preferred)) {
             request.done(open_backup());
         } else if (Clock::now() >= request.deadline) {
             request.done(core::Failure{core::Failure::Kind::timed_out});
@@ -96,12 +96,13 @@ core::BackupResult SnapshotServer::open_backup() {
                               .alpha = identity_.alpha,
                               .member = identity_.member,
                               .name = identity_.name,
-                              .applied = snapshot->applied()};
+                              .applied = snapshot->revision()};
+    const std::uint64_t slot = snapshot->applied();
     auto writer = std::make_shared<BackupWriter>(
         std::make_unique<CheckedSnapshot>(std::move(snapshot)), header);
     std::erase_if(open_backups_, [](const auto& each) { return each.expired(); });
     open_backups_.push_back(writer);
-    log::write(log::backup, {{"slot", header.applied}});
+    log::write(log::backup, {{"slot", slot}});
     return std::make_shared<OpenBackup>(clients_, disk_, std::move(writer));
 }
 

@@ -36,7 +36,7 @@ public:
 
     // Opens a backup once the state on disk has reached `least`. For the first half of the timeout,
     // it also waits for `preferred`.
-    void request_backup(statemachine::Revision least, statemachine::Revision preferred,
+    void request_backup(std::uint64_t least, std::uint64_t preferred,
                         std::chrono::milliseconds timeout,
                         std::function<void(core::BackupResult)> done);
 
@@ -54,8 +54,8 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
     struct BackupRequest {
-        statemachine::Revision least{};
-        statemachine::Revision preferred{};
+        std::uint64_t least{};
+        std::uint64_t preferred{};
         Clock::time_point preferred_until{};
         Clock::time_point deadline{};
         std::function<void(core::BackupResult)> done{};

@@ -244,7 +244,7 @@ int restore(const RecoverOptions& options) {
     if (!backup) return refuse_recovery(backup.error().what);
     const auto& globals = backup->state.globals();
     const auto base =
-        first_revision_beyond({globals.applied, globals.time, options.above}, wall_now());
+        first_revision_beyond({globals.revision(), globals.time, options.above}, wall_now());
     if (!base) return refuse_recovery("no revisions are left for a new cluster");
     // The new state names one number beyond.
     if (globals.next_member >= std::numeric_limits<statemachine::MemberNumber>::max()) {

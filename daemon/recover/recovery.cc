@@ -73,11 +73,11 @@ void note_epochs(const Machine& machine, std::vector<statemachine::Epoch>& epoch
 // Looks at all commands before any is executed: an error names every slot that needs the option.
 std::optional<ConfigError> skip(Recovery& recovery, const Slots& named) {
     Slots unnamed;
-    Slot slot{recovery.state.applied()};
+    Slot slot = recovery.state.slot();
     for (const paxos::Value& value : recovery.carried.values) {
         slot = slot.next();
         if (value.is_noop()) continue;
-        const bool decodable = proto::decode_entry(value.command.view()).has_value();
+        const bool decodable = !proto::decode_slot(value).has_undecodable;
         if (named.contains(slot)) {
             (decodable ? recovery.not_skipped : recovery.skipped).insert(slot);
         } else if (!decodable) {
@@ -94,13 +94,10 @@ void execute(Recovery& recovery) {
     const core::CarriedOver& carried = recovery.carried;
     Machine& machine = recovery.state;
     for (const paxos::Value& value : carried.values) {
-        const Revision slot = machine.applied() + 1;
-        if (slot > carried.sure.number) note_epochs(machine, recovery.epochs);
-        if (value.is_noop() || recovery.skipped.contains({slot})) {
-            machine.apply_noop(slot);
-        } else {
-            machine.apply(slot, proto::decode_entry(value.command.view()).value());
-        }
+        const Slot slot = machine.slot().next();
+        if (slot > carried.sure) note_epochs(machine, recovery.epochs);
+        for (const auto& entry : proto::decode_slot(value).entries)
+            entry ? void(machine.apply(slot, *entry)) : machine.apply_noop(slot);
     }
     note_epochs(machine, recovery.epochs);
 }
@@ -115,6 +112,7 @@ std::vector<std::string> newcomers_of(std::span<const Witness> witnesses, Slot s
         for (auto at = log.upper_bound(sure); at != log.end(); ++at) {
             const paxos::Value& value = at->second.proposal.value;
             if (value.is_noop()) continue;
+            // A change of members has a slot of its own.
             const auto entry = proto::decode_entry(value.command.view());
             if (!entry) continue;
             const auto* change = std::get_if<statemachine::ChangeMembers>(&entry->command);
@@ -280,8 +278,10 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
     }
     recovery.newcomers = newcomers_of(witnesses, carried.sure);
 
-    const auto base =
-        first_revision_beyond({carried.highest.number, recovery.state.globals().time, above}, now);
+    // Each slot that is not carried over may have been full.
+    const Revision highest = recovery.state.revision() + (carried.highest - recovery.state.slot()) *
+                                                             statemachine::commands_per_slot_max;
+    const auto base = first_revision_beyond({highest, recovery.state.globals().time, above}, now);
     const auto number = unused_number(witnesses, recovery.state);
     if (!base) return ConfigError{"no revisions are left for a new cluster"};
     if (!number) return ConfigError{"no member IDs are left for a new cluster"};

@@ -44,16 +44,16 @@ std::string restored_text(const RestoreReport& report) {
 std::string text_of(const RestoreReport& report) {
     const auto& [file, backup, base, lock_pause, made, made_in, keeps_access] = report;
     const auto& state = backup.state;
-    std::string text = one_line(file.string()) + "\n    taken by   member " +
-                       std::to_string(backup.header.member) + " (" + backup.header.name +
-                       ")\n    cluster    " + backup.header.cluster_id + ", alpha " +
-                       std::to_string(backup.header.alpha) + "\n    digest     " +
-                       hex(backup.digest) + "\n    state      slot " +
-                       std::to_string(state.applied()) + ", hash " + hex(backup.hash) +
-                       ", last command at " + time_of_state(state) + "\n    members    " +
-                       one_line(members_of(state)) + "\n\nKept\n    - " + keys_kept(state) +
-                       "\nLost\n    - every command after slot " + std::to_string(state.applied()) +
-                       ", acknowledged or not\n    - " + sessions_left_behind(state) + "\n";
+    std::string text =
+        one_line(file.string()) + "\n    taken by   member " +
+        std::to_string(backup.header.member) + " (" + backup.header.name + ")\n    cluster    " +
+        backup.header.cluster_id + ", alpha " + std::to_string(backup.header.alpha) +
+        "\n    digest     " + hex(backup.digest) + "\n    state      revision " +
+        std::to_string(state.revision()) + ", hash " + hex(backup.hash) + ", last command at " +
+        time_of_state(state) + "\n    members    " + one_line(members_of(state)) +
+        "\n\nKept\n    - " + keys_kept(state) + "\nLost\n    - every command after revision " +
+        std::to_string(state.revision()) + ", acknowledged or not\n    - " +
+        sessions_left_behind(state) + "\n";
     if (backup.without_rules) {
         text +=
             "    - all schemas and quotas: the version that wrote this backup did not include "
@@ -72,7 +72,8 @@ std::string json_of(const RestoreReport& report) {
                  {"cluster_id", backup.header.cluster_id},
                  {"alpha", backup.header.alpha},
                  {"digest", hex(backup.digest)},
-                 {"slot", backup.state.applied()},
+                 {"slot", backup.state.slot().number},
+                 {"revision", backup.state.revision()},
                  {"hash", hex(backup.hash)},
                  {"time", time_of_state(backup.state)},
                  {"sessions", backup.state.sessions().size()},

@@ -20,7 +20,7 @@ using DirectoryGroup = std::vector<const Witness*>;
 // The directory is fully readable, and contains no promise, value or state.
 bool never_took_part(const Witness& witness) {
     const paxos::Durable& log = witness.log.durable;
-    return witness.has_log() && witness.state_trouble.empty() && witness.globals.applied == 0 &&
+    return witness.has_log() && witness.state_trouble.empty() && witness.globals.slot.number == 0 &&
            !log.promised && log.log.empty() && log.faulty.empty();
 }
 

@@ -44,7 +44,7 @@ struct Witness {
     }
     // Returns whether gaveld would serve from the directory as the same member.
     bool can_start() const;
-    paxos::Slot applied() const { return {globals.applied}; }
+    paxos::Slot applied() const { return globals.slot; }
     paxos::Slot highest_accepted() const;
 };
 

@@ -173,9 +173,7 @@ Result<Remedy, StorageError> remedy_for(const Options& options, const DirectoryM
     return Remedy::none;
 }
 
-bool is_internal_command(const paxos::Value& value) {
-    if (value.is_noop()) return true;
-    const auto entry = proto::decode_entry(value.command.view());
+bool is_internal_command(const std::optional<statemachine::Entry>& entry) {
     // --require-access does this in every new cluster.
     const statemachine::Command closes =
         statemachine::ChangeAccess{statemachine::EnableAccess{.is_closed = true}};
@@ -212,6 +210,8 @@ bool is_unused(const persistence::Survivor& survivor) {
         }
     });
     if (!state || has_rows || !is_initial_access(access_rows)) return false;
+    // A short history has no row yet.
+    if (state->globals && !state->globals->open_segment.empty()) return false;
     const auto log = survivor.read_log(*state);
     if (!log || log->ends_before_state || !log->durable.faulty.empty()) return false;
     if (log->marks.retired || log->marks.diverged || log->marks.set_back) return false;
@@ -223,7 +223,9 @@ bool is_unused(const persistence::Survivor& survivor) {
     const bool has_added_members = state->globals && state->globals->next_member > 2;
     return log->others.empty() && !has_added_members &&
            std::ranges::all_of(durable.log, [](const auto& slot) {
-               return is_internal_command(slot.second.proposal.value);
+               const paxos::Value& value = slot.second.proposal.value;
+               return value.is_noop() ||
+                      std::ranges::all_of(proto::decode_slot(value).entries, is_internal_command);
            });
 }
 

@@ -61,7 +61,7 @@ Result<FileMetadata, StorageError> read_metadata(const Transaction& transaction,
     }
     if (!globals) return corrupt_in_tables("the state's metadata");
     // If the slot is corrupt, the latest possible one is safe: it only truncates more of the log.
-    return FileMetadata{*globals, replaced.value_or(globals->applied)};
+    return FileMetadata{*globals, replaced.value_or(globals->slot.number)};
 }
 
 }  // namespace

@@ -28,10 +28,15 @@ std::uint64_t estimate_file_bytes(std::span<const statemachine::Row> rows) {
 }  // namespace
 
 // A merge writes a second copy of the state. Half of the remaining space is left for concurrent
-// commits.
+// commits. A busy cluster has up to 160 MiB of history, which a merge copies just before it is
+// evicted, so states of that size merge less often.
 std::uint64_t MergePlan::stale_bytes_max() const {
+    constexpr std::uint64_t small_bytes = 32U << 20U;
+    constexpr std::uint64_t history_bytes = 160U << 20U;
     const std::uint64_t spare = limit_bytes - std::min(limit_bytes, 2 * live_bytes);
-    return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes), negligible_bytes);
+    const std::uint64_t extra = std::clamp(live_bytes, small_bytes, history_bytes) - small_bytes;
+    return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes + 2 * extra),
+                    negligible_bytes);
 }
 
 std::uint64_t MergePlan::stale_bytes() const {
@@ -112,10 +117,13 @@ std::vector<std::uint64_t> Compactor::sizes() const {
 }
 
 MergePlan Compactor::plan_for(std::span<const std::uint64_t> sizes) const {
+    const RowFiles files = chain_.files();
     return {.file_bytes = sizes,
             .live_bytes = live_bytes_,
             .limit_bytes = limit_bytes_,
-            .has_snapshots = has_snapshots()};
+            .has_snapshots = has_snapshots(),
+            .has_erased_values = !files.empty() && files.front()->metadata().globals.revision() <
+                                                       files.back()->metadata().globals.erased_at};
 }
 
 bool Compactor::needs_rewrite(std::uint64_t unwritten_bytes) const {

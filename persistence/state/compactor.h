@@ -17,7 +17,7 @@ namespace gavel::persistence {
 
 // Decides which row files to merge, and how fast. It is a pure calculation on sizes.
 struct MergePlan {
-    static constexpr std::size_t files_max = 12;
+    static constexpr std::size_t files_max = 16;
     // A merge finishes within this many commits.
     static constexpr std::uint64_t concurrent_commits_max = 16;
 
@@ -25,11 +25,12 @@ struct MergePlan {
     std::uint64_t live_bytes{};                   // This excludes overwritten and deleted rows.
     std::uint64_t limit_bytes{};  // All files must fit into this, including the output of a merge.
     bool has_snapshots{};
+    bool has_erased_values{};  // The oldest file precedes an erasure of key history.
 
     // Returns how many obsolete bytes the files may hold before a full merge is due.
     std::uint64_t stale_bytes_max() const;
     std::uint64_t stale_bytes() const;
-    bool merges_all() const { return stale_bytes() > stale_bytes_max(); }
+    bool merges_all() const { return has_erased_values || stale_bytes() > stale_bytes_max(); }
     // Returns the maximum input size of a merge that starts now. A snapshot keeps its files, and is
     // aborted when they fill half of the space that the state leaves. Large merges therefore wait
     // for it, up to a limit.

@@ -129,7 +129,7 @@ statemachine::Revision RowChain::applied_beyond_corruption(const Seal& seal) con
     for (const Commits& commits : beyond_corruption_) {
         try {
             const auto file = RowFile::open(folder_, seal, commits);
-            applied = std::max(applied, file->metadata().globals.applied);
+            applied = std::max(applied, file->metadata().globals.slot.number);
         } catch (const CorruptFile&) {
             continue;
         }

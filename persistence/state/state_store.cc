@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <variant>
@@ -19,6 +20,7 @@
 #include "persistence/state/size_estimator.h"
 #include "persistence/state/state_environment.h"
 #include "proto/codec.h"
+#include "statemachine/rows/rows.h"
 
 namespace gavel::persistence {
 namespace {
@@ -226,7 +228,9 @@ void StateStore::replace(std::span<const Row> rows, const Globals& globals) {
 
 bool StateStore::replace_within(std::chrono::steady_clock::duration timeout,
                                 std::span<const Row> rows, const Globals& globals) {
-    const auto write = [&] { impl_->write_whole_state(rows, {globals, globals.applied}, [] {}); };
+    const auto write = [&] {
+        impl_->write_whole_state(rows, {globals, globals.slot.number}, [] {});
+    };
     // A corrupt state could not be loaded again, so it is replaced however long that takes.
     return impl_->retry_write(timeout, globals, write) ||
            (damage() && impl_->retry_write(no_timeout, globals, write));
@@ -254,12 +258,16 @@ std::uint64_t StateStore::Impl::next_commit() const {
 void StateStore::Impl::add_rows(RowFileWriter& writer, std::span<const Row> rows,
                                 const YieldHook& yield) {
     WorkMeter meter(yield);
-    for (const auto& [key, value] : rows) {
-        const bool is_deleted = std::holds_alternative<std::monostate>(value);
-        const StoredRow stored =
-            is_deleted ? writer.add(key, std::nullopt) : writer.add(key, proto::encode(value));
-        estimator.record(stored);
-        meter.count_row(stored.record.size());
+    for (const auto& some : rows | std::views::chunk(32)) {
+        std::ranges::for_each(some, statemachine::prefetch_row);
+        std::ranges::for_each(some, statemachine::prefetch_texts);
+        for (const auto& [key, value] : some) {
+            const bool is_deleted = std::holds_alternative<std::monostate>(value);
+            const StoredRow stored =
+                is_deleted ? writer.add(key, std::nullopt) : writer.add(key, proto::encode(value));
+            estimator.record(stored);
+            meter.count_row(stored.record.size());
+        }
     }
 }
 
@@ -371,8 +379,8 @@ bool StateStore::go_back(Revision log_oldest, Revision log_last) try {
         while (count < files.size() && has_intact_blocks(*files[count])) ++count;
         if (count < std::max<std::size_t>(1, chain.files_in_place())) return false;
         if (count == files.size() && !chain.corruption()) return false;
-        if (files[count - 1]->metadata().globals.applied + 1 < log_oldest ||
-            files.back()->metadata().globals.applied > log_last ||
+        if (files[count - 1]->metadata().globals.slot.number + 1 < log_oldest ||
+            files.back()->metadata().globals.slot.number > log_last ||
             chain.applied_beyond_corruption(impl_->seal) > log_last) {
             return false;
         }

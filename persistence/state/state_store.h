@@ -19,7 +19,7 @@ namespace gavel::persistence {
 
 // The state on the disk: rows and the globals they belong to, always exactly the state after some
 // slot. Each commit writes one row file, and a Compactor merges them. One writer thread. The caller
-// hands rows over only when every log entry up to `globals.applied` is durable. A failed write
+// hands rows over only when every log entry up to `globals.slot` is durable. A failed write
 // terminates the process.
 class StateStore {
 public:

@@ -6,11 +6,15 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/hash.h"
+#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 
@@ -37,6 +41,25 @@ public:
         return at == shard.end() ? nullptr : &*at;
     }
 
+    // Prefetches what the handles of these names point to, and returns its addresses. It compares
+    // no names, so an address may be that of another name.
+    auto prefetch(std::span<const std::string_view> names) const {
+        std::vector<Guess> guesses(names.size());
+        for (std::size_t at = 0; at < names.size(); ++at) {
+            guesses[at].hash = lookup_for(names[at]).hash;
+            gavel::prefetch(&shard_for(guesses[at].hash));
+        }
+        std::vector<decltype(std::to_address(std::declval<Handle>()))> objects;
+        objects.reserve(names.size());
+        for (const Guess guess : guesses) {
+            const Shard& shard = shard_for(guess.hash);
+            const auto at = shard.find(guess);
+            if (at == shard.end()) continue;
+            gavel::prefetch(objects.emplace_back(std::to_address(*at)), sizeof **at + 1);
+        }
+        return objects;
+    }
+
     // The handle's name must be new, and must not change until it is erased.
     void insert(Handle handle) {
         Shard& shard = shards_[lookup_for(NameOf{}(handle)).shard()];
@@ -60,14 +83,17 @@ private:
     struct Lookup {
         std::string_view name{};
         std::uint64_t hash{};
-        // The shard's own table uses the highest and the lowest bits of the hash.
-        std::size_t shard() const { return (hash >> 16U) % shard_count; }
+        std::size_t shard() const { return shard_of(hash); }
+    };
+    struct Guess {
+        std::uint64_t hash{};
     };
     struct Hash {
         using is_transparent = void;
         using is_avalanching = void;
         std::uint64_t seed{};
         std::size_t operator()(const Lookup& lookup) const { return lookup.hash; }
+        std::size_t operator()(Guess guess) const { return guess.hash; }
         std::size_t operator()(const Handle& one) const { return hash64(NameOf{}(one), seed); }
     };
     struct NamesEqual {
@@ -77,9 +103,13 @@ private:
         bool operator()(const auto& one, const auto& other) const {
             return name_of(one) == name_of(other);
         }
+        bool operator()(const Guess& /*guess*/, const Handle& /*handle*/) const { return true; }
     };
     using Shard = boost::unordered_flat_set<Handle, Hash, NamesEqual>;
 
+    // The shard's own table uses the highest and the lowest bits of the hash.
+    static std::size_t shard_of(std::uint64_t hash) { return (hash >> 16U) % shard_count; }
+    const Shard& shard_for(std::uint64_t hash) const { return shards_[shard_of(hash)]; }
     Lookup lookup_for(std::string_view name) const { return {name, hash64(name, seed_)}; }
 
     const std::uint64_t seed_ = reinterpret_cast<std::uintptr_t>(this);  // NOLINT

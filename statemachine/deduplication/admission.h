@@ -11,6 +11,10 @@ namespace gavel::statemachine::admission {
 // Execute it, and record its outcome.
 struct Record {
     KeyPool pool{};
+    // A sequenced key fills these in, so that it is parsed only once. Otherwise `sequence` is 0.
+    WriteName client{};
+    std::uint64_t sequence{};
+    std::uint64_t fingerprint{};
 };
 
 // Execute it without a record. There is no space for one, and a second execution is harmless.

@@ -1,6 +1,7 @@
 #include "statemachine/deduplication/client_sequences.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "base/hash.h"
@@ -22,12 +23,16 @@ std::string_view take_key_part(std::string_view& rest) {
 }
 
 bool is_random_id(std::string_view text, std::size_t min_length, std::size_t max_length) {
-    const auto is_allowed = [](char c) {
-        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-               c == '-' || c == '_';
-    };
+    // A table has no branches, which random characters would mispredict.
+    static constexpr auto allowed = [] {
+        std::array<bool, 256> table{};
+        for (const char c :
+             std::string_view("-_0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"))
+            table.at(static_cast<unsigned char>(c)) = true;
+        return table;
+    }();
     return text.size() >= min_length && text.size() <= max_length &&
-           std::ranges::all_of(text, is_allowed);
+           std::ranges::all_of(text, [](unsigned char c) { return allowed[c]; });
 }
 
 std::optional<std::uint64_t> parse_decimal(std::string_view text) {
@@ -75,7 +80,10 @@ admission::Decision ClientSequences::admit(Step& step, const SequencedKey& key,
                                            std::uint64_t fingerprint,
                                            const admission::Terms& terms) {
     const std::uint64_t expected = with_nonce(fingerprint, key);
-    const auto latest = records_.find(client_name(step.owner(), key));
+    const admission::Record admitted{.client = client_name(step.owner(), key),
+                                     .sequence = key.sequence,
+                                     .fingerprint = expected};
+    const auto latest = records_.find(admitted.client);
     if (latest && key.sequence == latest->sequence) {
         if (latest->fingerprint != expected) return admission::Refuse{IdempotencyKeyReused{}};
         return admission::Repeat{fingerprint, latest->revision, latest->outcome};
@@ -95,12 +103,12 @@ admission::Decision ClientSequences::admit(Step& step, const SequencedKey& key,
     }
     // The floor would not protect a write that executes below the revision in its key.
     if (key.revision >= step.revision) return admission::Refuse{IdempotencyKeyExpired{}};
-    if (latest) return admission::Record{};
+    if (latest) return admitted;
     const Summary floor = floor_of(step.owner());
     if (key.revision < floor.revision) {
         return admission::Refuse{IdempotencyKeyExpired{retained(step.age_clock, floor.at)}};
     }
-    if (fits_allowance(step)) return admission::Record{};
+    if (fits_allowance(step)) return admitted;
     if (terms.is_idempotent) return admission::SkipRecord{};
     return admission::Refuse{LimitReached{LimitReached::What::own_clients}};
 }
@@ -140,11 +148,11 @@ std::optional<ClientSequences::Summary> ClientSequences::oldest_client_of(Identi
     return oldest && is_floor(oldest->name) ? records_.oldest_of(owner, oldest->revision) : oldest;
 }
 
-void ClientSequences::record(Step& step, const SequencedKey& key, std::uint64_t fingerprint,
+void ClientSequences::record(Step& step, const admission::Record& admitted,
                              const Outcome& outcome) {
-    records_.put(step, {.name = client_name(step.owner(), key),
-                        .sequence = key.sequence,
-                        .fingerprint = with_nonce(fingerprint, key),
+    records_.put(step, {.name = admitted.client,
+                        .sequence = admitted.sequence,
+                        .fingerprint = admitted.fingerprint,
                         .revision = step.revision,
                         .at = step.age_clock,
                         .outcome = outcome});

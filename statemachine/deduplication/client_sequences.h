@@ -49,8 +49,7 @@ public:
     // An identity at its limit gives up its oldest clients here, if they have been idle for long.
     admission::Decision admit(Step& step, const SequencedKey& key, std::uint64_t fingerprint,
                               const admission::Terms& terms);
-    void record(Step& step, const SequencedKey& key, std::uint64_t fingerprint,
-                const Outcome& outcome);
+    void record(Step& step, const admission::Record& admitted, const Outcome& outcome);
     void settle(Step& step, const SettledWait& wait) { records_.settle(step, wait); }
 
     std::size_t size() const { return records_.size() - floor_count_; }

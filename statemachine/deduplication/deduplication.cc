@@ -24,14 +24,14 @@ admission::Decision Deduplication::admit(Step& step, const IdempotencyKey& key,
     return plain_.admit(step, key, terms);
 }
 
-void Deduplication::record(Step& step, const IdempotencyKey& key, KeyPool pool,
+void Deduplication::record(Step& step, const IdempotencyKey& key, const admission::Record& admitted,
                            const Outcome& outcome) {
     if (step.level < sequence_level) {
         legacy_.record(step, key, outcome);
-    } else if (const auto sequenced = parse_sequenced_key(key.key)) {
-        clients_.record(step, *sequenced, key.fingerprint, outcome);
+    } else if (admitted.sequence != 0) {
+        clients_.record(step, admitted, outcome);
     } else {
-        plain_.record(step, key, pool, outcome);
+        plain_.record(step, key, admitted.pool, outcome);
     }
 }
 

@@ -30,7 +30,8 @@ public:
     void expire(Step& step);
     admission::Decision admit(Step& step, const IdempotencyKey& key, const Command& command);
     // Machine calls this after a command for which admit() returned Record.
-    void record(Step& step, const IdempotencyKey& key, KeyPool pool, const Outcome& outcome);
+    void record(Step& step, const IdempotencyKey& key, const admission::Record& admitted,
+                const Outcome& outcome);
     // Replaces the recorded outcome of a queued acquire by the result of its wait.
     void settle(Step& step, const SettledWait& wait);
 

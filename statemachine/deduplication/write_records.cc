@@ -91,7 +91,17 @@ WriteName write_name(IdentityId owner, std::string_view key_or_client) {
         .high = hash64(key_or_client), .low = hash64(key_or_client, second_seed), .owner = owner};
 }
 
-WriteRecord WriteRecords::Stored::unpack(Revision revision) const {
+std::string_view WriteRecords::bytes_of_name(const WriteName& name) {
+    static_assert(std::has_unique_object_representations_v<WriteName>);
+    return {reinterpret_cast<const char*>(&name), sizeof name};  // NOLINT
+}
+
+WriteRecords::Stored WriteRecords::pack(const WriteRecord& record) {
+    return {record.name, record.sequence, record.fingerprint,           record.revision,
+            record.at,   record.pool,     PackedOutcome(record.outcome)};
+}
+
+WriteRecord WriteRecords::Stored::unpack() const {
     static_assert(fields_of<WriteRecord> == 7);
     return {.name = name,
             .sequence = sequence,
@@ -102,10 +112,15 @@ WriteRecord WriteRecords::Stored::unpack(Revision revision) const {
             .outcome = outcome.unpack()};
 }
 
+WriteRecords::Stored* WriteRecords::find_stored(const WriteName& name) const {
+    Stored* const* found = by_name_.find(bytes_of_name(name));
+    return found != nullptr ? *found : nullptr;
+}
+
 std::optional<WriteRecord> WriteRecords::find(const WriteName& name) const {
-    const auto found = by_name_.find(name);
-    if (found == by_name_.end()) return std::nullopt;
-    return existing_record(by_revision_, found->second).unpack(found->second);
+    const Stored* stored = find_stored(name);
+    if (stored == nullptr) return std::nullopt;
+    return stored->unpack();
 }
 
 WriteRecords::Summary WriteRecords::summary(Revision revision) const {
@@ -120,9 +135,9 @@ std::optional<WriteRecords::Summary> WriteRecords::oldest() const {
 }
 
 std::optional<WriteRecords::Summary> WriteRecords::summary(const WriteName& name) const {
-    const auto found = by_name_.find(name);
-    if (found == by_name_.end()) return std::nullopt;
-    return summary(found->second);
+    const Stored* stored = find_stored(name);
+    if (stored == nullptr) return std::nullopt;
+    return Summary{name, stored->revision, stored->at};
 }
 
 std::size_t WriteRecords::count_of(IdentityId owner) const {
@@ -169,17 +184,23 @@ std::optional<TimeMs> WriteRecords::first_time_after(TimeMs time) const {
 }
 
 void WriteRecords::put(Step& step, const WriteRecord& record) {
-    const auto [named, is_new] = by_name_.try_emplace(record.name, record.revision);
     RowKey row = write_row(record);
     RowMeasure replaced;
-    if (!is_new) replaced = measure_of(row, take(std::exchange(named->second, record.revision)));
-    insert(record);
+    if (const Stored* present = find_stored(record.name)) {
+        replaced = measure_of(row, present->unpack());
+        std::unique_ptr<Stored> stored = take(present->revision);
+        *stored = pack(record);
+        insert(std::move(stored));
+    } else {
+        load(record);
+    }
     step.rows.put(std::move(row), std::make_shared<const WriteRecord>(record), replaced);
 }
 
 void WriteRecords::erase(Step& step, Revision revision) {
-    const WriteRecord record = take(revision);
-    by_name_.erase(record.name);
+    const std::unique_ptr<Stored> stored = take(revision);
+    by_name_.erase(bytes_of_name(stored->name));
+    const WriteRecord record = stored->unpack();
     RowKey row = write_row(record);
     const RowMeasure measure = measure_of(row, record);
     step.rows.erase(std::move(row), measure);
@@ -188,43 +209,44 @@ void WriteRecords::erase(Step& step, Revision revision) {
 void WriteRecords::settle(Step& step, const SettledWait& wait) {
     const auto found = by_revision_.find(wait.waiter->attempt);
     if (found == by_revision_.end()) return;
-    WriteRecord record = found->second->unpack(found->first);
+    WriteRecord record = found->second->unpack();
     record.outcome = wait.outcome;
     put(step, record);
 }
 
-void WriteRecords::insert(const WriteRecord& record) {
-    auto stored = std::make_unique<const Stored>(Stored{record.name, record.sequence,
-                                                        record.fingerprint, record.at, record.pool,
-                                                        PackedOutcome(record.outcome)});
-    bytes_.at(static_cast<std::size_t>(record.pool)) += stored->bytes();
-    Owned& own = by_owner_[record.name.owner];
-    own.revisions.insert(own.revisions.end(), record.revision);
+void WriteRecords::insert(std::unique_ptr<Stored> stored) {
+    const Revision revision = stored->revision;
+    bytes_.at(static_cast<std::size_t>(stored->pool)) += stored->bytes();
+    Owned& own = by_owner_[stored->name.owner];
+    own.revisions.insert(own.revisions.end(), revision);
     own.bytes += stored->bytes();
-    by_revision_.emplace_hint(by_revision_.end(), record.revision, std::move(stored));
+    by_revision_.emplace_hint(by_revision_.end(), revision, std::move(stored));
 }
 
-WriteRecord WriteRecords::take(Revision revision) {
+std::unique_ptr<WriteRecords::Stored> WriteRecords::take(Revision revision) {
     const auto found = by_revision_.find(revision);
     invariant(found != by_revision_.end(), "the write record exists");
-    WriteRecord record = found->second->unpack(revision);
-    bytes_.at(static_cast<std::size_t>(record.pool)) -= found->second->bytes();
-    const auto own = by_owner_.find(record.name.owner);
-    own->second.revisions.erase(revision);
-    own->second.bytes -= found->second->bytes();
-    if (own->second.revisions.empty()) by_owner_.erase(own);
+    std::unique_ptr<Stored> stored = std::move(found->second);
     by_revision_.erase(found);
-    return record;
+    bytes_.at(static_cast<std::size_t>(stored->pool)) -= stored->bytes();
+    const auto own = by_owner_.find(stored->name.owner);
+    own->second.revisions.erase(revision);
+    own->second.bytes -= stored->bytes();
+    if (own->second.revisions.empty()) by_owner_.erase(own);
+    return stored;
 }
 
 void WriteRecords::load(const WriteRecord& record) {
-    by_name_.emplace(record.name, record.revision);
-    insert(record);
+    // Only a corrupt state has a revision twice, and its hash gets it rejected.
+    if (by_revision_.contains(record.revision)) return;
+    auto stored = std::make_unique<Stored>(pack(record));
+    by_name_.insert(stored.get());
+    insert(std::move(stored));
 }
 
 void WriteRecords::append_rows(std::vector<Row>& rows) const {
     for (const auto& [revision, stored] : by_revision_) {
-        auto record = std::make_shared<const WriteRecord>(stored->unpack(revision));
+        auto record = std::make_shared<const WriteRecord>(stored->unpack());
         RowKey row = write_row(*record);
         rows.emplace_back(std::move(row), std::move(record));
     }
@@ -233,11 +255,10 @@ void WriteRecords::append_rows(std::vector<Row>& rows) const {
 void WriteRecords::check_invariants() const {
     invariant(by_name_.size() == by_revision_.size(), "each write record has one name");
     decltype(bytes_) counted{};
-    for (const auto& [name, revision] : by_name_) {
-        const auto found = by_revision_.find(revision);
-        invariant(found != by_revision_.end() && found->second->name == name,
+    for (const auto& [revision, stored] : by_revision_) {
+        invariant(stored->revision == revision && find_stored(stored->name) == stored.get(),
                   "each name leads to its write record");
-        counted.at(static_cast<std::size_t>(found->second->pool)) += found->second->bytes();
+        counted.at(static_cast<std::size_t>(stored->pool)) += stored->bytes();
     }
     invariant(counted == bytes_, "the bytes of write records are counted");
     std::size_t owned = 0;

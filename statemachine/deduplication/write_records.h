@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "statemachine/containers/name_index.h"
 #include "statemachine/outcomes.h"
 #include "statemachine/step.h"
 
@@ -85,12 +86,18 @@ private:
         WriteName name;
         std::uint64_t sequence;
         std::uint64_t fingerprint;
+        Revision revision;
         TimeMs at;
         KeyPool pool;
         PackedOutcome outcome;
 
-        WriteRecord unpack(Revision revision) const;
+        WriteRecord unpack() const;
         std::uint64_t bytes() const { return record_bytes + outcome.heap_bytes(); }
+    };
+
+    static std::string_view bytes_of_name(const WriteName& name);
+    struct NameOfStored {
+        std::string_view operator()(const Stored* one) const { return bytes_of_name(one->name); }
     };
 
     struct Owned {
@@ -98,12 +105,14 @@ private:
         std::uint64_t bytes{};
     };
 
-    void insert(const WriteRecord& record);
-    // Removes the record from all indexes but `by_name_`.
-    WriteRecord take(Revision revision);
+    Stored* find_stored(const WriteName& name) const;
+    static Stored pack(const WriteRecord& record);
+    // These two update all indexes but `by_name_`.
+    void insert(std::unique_ptr<Stored> stored);
+    std::unique_ptr<Stored> take(Revision revision);
 
-    absl::btree_map<Revision, std::unique_ptr<const Stored>> by_revision_;
-    absl::btree_map<WriteName, Revision> by_name_;
+    absl::btree_map<Revision, std::unique_ptr<Stored>> by_revision_;
+    NameIndex<Stored*, NameOfStored> by_name_;
     std::map<IdentityId, Owned> by_owner_;  // No entry is empty.
     std::array<std::uint64_t, static_cast<std::size_t>(KeyPool::administration) + 1> bytes_{};
 };

@@ -13,10 +13,11 @@
 #include "statemachine/commands.h"
 #include "statemachine/containers/name_index.h"
 #include "statemachine/containers/tally.h"
+#include "statemachine/history/history.h"
 #include "statemachine/keys/packed_key.h"
+#include "statemachine/keys/past.h"
 #include "statemachine/keys/quotas.h"
 #include "statemachine/keys/schemas.h"
-#include "statemachine/keys/versions.h"
 #include "statemachine/limits.h"
 #include "statemachine/retention/list_pins.h"
 #include "statemachine/sessions.h"
@@ -49,12 +50,12 @@ public:
     // Up to so many, each key is in the index from its beginning.
     static constexpr std::size_t all_indexed_max = 200'000;
 
-    // What is taken away goes to `versions` and `pins`.
-    Keys(const Limits& limits, const Sessions& sessions, Versions& versions, ListPins& pins,
+    // What is taken away goes to `history` and `pins`.
+    Keys(const Limits& limits, const Sessions& sessions, History* const& history, ListPins& pins,
          Quotas& quotas, const Schemas& schemas)
         : limits_(limits),
           sessions_(sessions),
-          versions_(versions),
+          history_(history),
           pins_(pins),
           quotas_(quotas),
           schemas_(schemas) {}
@@ -75,6 +76,8 @@ public:
     std::optional<Outcome> refusal(const Step& step, std::span<const KeyChange> changes) const;
     // Makes a change that was not refused.
     void change(Step& step, const KeyChange& change);
+
+    void prefetch(std::span<const std::string_view> names) const;
 
     void load(const KeyValue& key);
     void load(PackedKey::Owned key);
@@ -112,6 +115,7 @@ private:
     PackedKey* search(std::string_view key) const;    // The same, without the index.
     // `at` is its place_of().
     void change(Step& step, PackedKey* at, const KeyChange& change);
+    Ptr<KeyValue> with_preceding_deletion(const Step& step, const KeyChange& change) const;
     void count(const KeyChange& change);
     void walk(std::string_view from, const Tally::Visit& visit) const;
     void join(const PackedKey& key);
@@ -119,7 +123,7 @@ private:
 
     const Limits& limits_;
     const Sessions& sessions_;
-    Versions& versions_;
+    History* const& history_;
     ListPins& pins_;
     Quotas& quotas_;
     const Schemas& schemas_;

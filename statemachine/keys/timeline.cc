@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "base/invariant.h"
 #include "statemachine/legacy/level_1.h"
 
 namespace gavel::statemachine {
@@ -53,19 +52,42 @@ KeyAt Timeline::at(std::string_view key, Revision revision) const {
     return at(name(key), revision);
 }
 
-// Even if a key's first values are gone, the later ones show when it was created.
 KeyAt Timeline::at(const Name& one, Revision revision, FormatLevel level) const {
-    KeyAt found = versions_.at(one.key, one.present, one.past, revision);
-    if (found.known || level < one_holder_level) return found;
-    const KeyValue* oldest = Versions::oldest_value(one.present, one.past);
-    return {.known = oldest != nullptr && revision < oldest->created &&
-                     revision >= versions_.absent_from(*oldest)};
+    if (one.present && one.present->modified <= revision) return {one.present, true};
+    if (const auto version = history_->version_at(one.key, revision)) {
+        const auto* put = std::get_if<Ptr<KeyValue>>(&*version);
+        return {put != nullptr ? *put : nullptr, true};
+    }
+    if (revision >= known_from(one)) return {.known = true};
+    // Even if a key's first values are gone, the later ones show when it was created.
+    const Ptr<KeyValue> oldest = level >= one_holder_level ? oldest_value(one) : nullptr;
+    return {.known = oldest && revision < oldest->created && revision >= absent_from(*oldest)};
+}
+
+Revision Timeline::known_from(const Name& one) const {
+    const KeyRecord oldest = history_->oldest_version(one.key).value_or(one.present);
+    const auto* put = std::get_if<Ptr<KeyValue>>(&oldest);
+    if (put == nullptr) return revision_of(oldest);
+    if (*put == nullptr) return history_->key_floor(one.key, false);
+    const KeyValue& value = **put;
+    return value.created != value.modified ? value.modified : absent_from(value);
+}
+
+Ptr<KeyValue> Timeline::oldest_value(const Name& one) const {
+    const KeyRecord oldest = history_->oldest_version(one.key).value_or(one.present);
+    const auto* put = std::get_if<Ptr<KeyValue>>(&oldest);
+    return put != nullptr ? *put : nullptr;
+}
+
+Revision Timeline::absent_from(const KeyValue& value) const {
+    if (value.deleted_before != 0) return value.deleted_before;
+    return std::min(history_->key_floor(value.key, false), value.created);
 }
 
 KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size_t limit,
                       Revision revision) const {
     // A name of which nothing is known has been forgotten if it ever was.
-    const Revision floor = versions_.floor(prefix, true);
+    const Revision floor = history_->key_floor(prefix, true);
     if (revision < floor) return {.forgotten = Forgotten{{}, floor}};
 
     KeysAt found{.last = std::string(after)};
@@ -79,9 +101,7 @@ KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size
             if (found.more) return found;
             KeyAt at = this->at(one, revision);
             if (!at.known) {
-                return {.forgotten =
-                            Forgotten{std::string(one.key),
-                                      versions_.known_from(one.key, one.present, one.past)}};
+                return {.forgotten = Forgotten{std::string(one.key), known_from(one)}};
             }
             if (at.value) found.keys.push_back(std::move(at.value));
             found.last = one.key;
@@ -122,25 +142,38 @@ KeysAt Timeline::list_pinned(const ListPins& pins, std::string_view pinned, std:
 }
 
 std::size_t Timeline::name_count(std::string_view prefix, std::size_t most) const {
-    const std::size_t deleted = versions_.list_deleted(prefix, {}, most).size();
+    const std::size_t deleted = deleted_names(prefix, {}, most).size();
     return std::min<std::size_t>(most, keys_.use_of(prefix).keys + deleted);
 }
 
 KeyChanges Timeline::changes(std::string_view key, Revision before, std::size_t limit) const {
-    const auto [name_of, present, past] = name(key);
-    KeyChanges found{.oldest = versions_.known_from(key, present, past),
-                     .remembered = present != nullptr || past != nullptr};
-    const auto add = [&](KeyRecord change) {
-        if (revision_of(change) >= before) return;
-        found.more = found.changes.size() == limit;
-        if (!found.more) found.changes.push_back(std::move(change));
+    const Name one = name(key);
+    KeyChanges found{.oldest = known_from(one),
+                     .remembered = one.present || history_->has_versions(key)};
+    const auto latest_before = [&](Revision revision) -> std::optional<KeyRecord> {
+        if (one.present && one.present->modified < revision) return one.present;
+        return revision > 0 ? history_->version_at(key, revision - 1) : std::nullopt;
     };
-    if (present) add(present);
-    if (past == nullptr) return found;
-    for (auto piece = past->rbegin(); piece != past->rend() && !found.more; ++piece) {
-        add(piece->version->change);
+    for (auto next = latest_before(before); next; next = latest_before(revision_of(*next))) {
+        found.more = found.changes.size() == limit;
+        if (found.more) break;
+        found.changes.push_back(*next);
     }
     return found;
+}
+
+Revision Timeline::last_change(std::string_view name, bool is_prefix) const {
+    const DeletedKeys& deleted = history_->deleted_keys();
+    if (!is_prefix) {
+        if (const auto present = keys_.find(name)) return present->modified;
+        const auto deletion = deleted.find(name);
+        return deletion != deleted.end() ? deletion->second : 0;
+    }
+    Revision last = keys_.last_change(name);
+    for (auto at = deleted.lower_bound(name); at != deleted.end() && at->first.starts_with(name);
+         ++at)
+        last = std::max(last, at->second);
+    return last;
 }
 
 // Plans one rollback, key by key.
@@ -152,7 +185,7 @@ public:
           level_(level),
           unmatched_(command.except.begin(), command.except.end()) {
         const Revision floor =
-            command.is_prefix ? timeline.versions_.floor(command.target, true) : 0;
+            command.is_prefix ? timeline.history_->key_floor(command.target, true) : 0;
         if (std::min(command.to, command.if_as_at.value_or(command.to)) < floor)
             refused_ = refusal(Reason::compacted, {}, floor);
     }
@@ -194,8 +227,7 @@ private:
     }
 
     RollBackRefused forgotten(const Name& one) const {
-        return refusal(Reason::compacted, one.key,
-                       timeline_.versions_.known_from(one.key, one.present, one.past));
+        return refusal(Reason::compacted, one.key, timeline_.known_from(one));
     }
 
     std::optional<RollBackRefused> change_since(const Name& one, Revision revision) const {
@@ -210,7 +242,7 @@ private:
         if (is_ephemeral(one.present))
             return then.known || !level_1::needs_ephemeral_key_history(level_);
         if (then.known) return is_ephemeral(then.value);
-        const KeyValue* oldest = Versions::oldest_value(one.present, one.past);
+        const Ptr<KeyValue> oldest = timeline_.oldest_value(one);
         return level_ >= one_holder_level && !one.present && oldest != nullptr &&
                oldest->session != 0 && oldest->created <= command_.to;
     }
@@ -228,7 +260,7 @@ private:
             return std::nullopt;
         }
         if (!then.known) return forgotten(one);
-        has_compared_ = has_compared_ || one.present || one.past != nullptr;
+        has_compared_ = has_compared_ || one.present || timeline_.history_->has_versions(one.key);
         if (is_same(one.present, then.value)) return std::nullopt;
         return refused_ ? std::nullopt : add({one.present, then.value});
     }
@@ -282,20 +314,17 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
 std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string_view after,
                                             std::size_t limit) const {
     auto present = keys_.list(prefix, after, limit);
-    const auto past = versions_.list_deleted(prefix, after, limit);
+    const auto past = deleted_names(prefix, after, limit);
     std::vector<Name> names;
     names.reserve(std::max(present.size(), past.size()));
     auto here = present.begin();
     auto gone = past.begin();
     while (names.size() < limit && (here != present.end() || gone != past.end())) {
-        const bool is_here =
-            here != present.end() && (gone == past.end() || (*here)->key <= gone->key);
+        const bool is_here = here != present.end() && (gone == past.end() || (*here)->key <= *gone);
         const bool was_here =
-            gone != past.end() && (here == present.end() || gone->key <= (*here)->key);
-        const std::string_view key = is_here ? std::string_view((*here)->key) : gone->key;
-        names.push_back({.key = key,
-                         .present = is_here ? std::move(*here) : nullptr,
-                         .past = was_here ? gone->past : versions_.find(key)});
+            gone != past.end() && (here == present.end() || *gone <= (*here)->key);
+        const std::string_view key = is_here ? std::string_view((*here)->key) : *gone;
+        names.push_back({.key = key, .present = is_here ? std::move(*here) : nullptr});
         if (is_here) ++here;
         if (was_here) ++gone;
     }
@@ -303,20 +332,19 @@ std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string
 }
 
 Timeline::Name Timeline::name(std::string_view key) const {
-    return {.key = key, .present = keys_.find(key), .past = versions_.find(key)};
+    return {.key = key, .present = keys_.find(key)};
 }
 
-void Timeline::check_invariants() const {
-    versions_.visit_pasts([this](const Versions::Named& named) {
-        const Name one = name(named.key);
-        const PastVersion& last = *one.past->back().version;
-        const bool deleted = std::holds_alternative<Ptr<KeyDeletion>>(last.change);
-        invariant(one.present || deleted, "what is gone was deleted");
-        if (!one.present) return;
-        invariant(
-            deleted ? one.present->deleted_before == last.over : one.present->modified == last.over,
-            "the present follows the past");
-    });
+std::vector<std::string_view> Timeline::deleted_names(std::string_view prefix,
+                                                      std::string_view after,
+                                                      std::size_t limit) const {
+    const DeletedKeys& deleted = history_->deleted_keys();
+    std::vector<std::string_view> names;
+    auto at =
+        after.empty() || after < prefix ? deleted.lower_bound(prefix) : deleted.upper_bound(after);
+    for (; at != deleted.end() && names.size() < limit && at->first.starts_with(prefix); ++at)
+        names.push_back(at->first);
+    return names;
 }
 
 }  // namespace gavel::statemachine

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "statemachine/commands.h"
+#include "statemachine/history/history.h"
 #include "statemachine/keys/keys.h"
 #include "statemachine/keys/past.h"
-#include "statemachine/keys/versions.h"
 #include "statemachine/limits.h"
 #include "statemachine/retention/list_pins.h"
 
@@ -16,8 +16,8 @@ namespace gavel::statemachine {
 // The keys at any revision: what is there now and what was there before, read as one.
 class Timeline {
 public:
-    Timeline(const Limits& limits, const Keys& keys, const Versions& versions)
-        : limits_(limits), keys_(keys), versions_(versions) {}
+    Timeline(const Limits& limits, const Keys& keys, History* const& history)
+        : limits_(limits), keys_(keys), history_(history) {}
 
     KeyAt at(std::string_view key, Revision revision) const;
     KeysAt list(std::string_view prefix, std::string_view after, std::size_t limit,
@@ -29,16 +29,15 @@ public:
     // About how many keys have the prefix, with those that had it; counted up to `most`.
     std::size_t name_count(std::string_view prefix, std::size_t most) const;
     KeyChanges changes(std::string_view key, Revision before, std::size_t limit) const;
-    // Of a command executed after slot `applied`.
+    // Returns the latest put, or the latest deletion that is retained; 0 if there is none.
+    Revision last_change(std::string_view name, bool is_prefix) const;
+    // Of a command executed after revision `applied`.
     RollBackPlan plan(const RollBack& command, Revision applied, FormatLevel level) const;
-
-    void check_invariants() const;
 
 private:
     struct Name {
         std::string_view key{};
         Ptr<KeyValue> present{};
-        const Versions::Past* past{};
     };
     // Names with the prefix after `after`, of keys that are there or of whose past something is
     // kept: as many as there are, or `limit`.
@@ -46,12 +45,20 @@ private:
                             std::size_t limit) const;
     Name name(std::string_view key) const;
     KeyAt at(const Name& one, Revision revision, FormatLevel level = newest_level) const;
+    std::vector<std::string_view> deleted_names(std::string_view prefix, std::string_view after,
+                                                std::size_t limit) const;
+    // Returns the revision from which the key's values are known.
+    Revision known_from(const Name& one) const;
+    // Returns the key's oldest value that is known, unless a deletion precedes it.
+    Ptr<KeyValue> oldest_value(const Name& one) const;
+    // Returns the revision from which the key was absent until it was created with this value.
+    Revision absent_from(const KeyValue& value) const;
 
     class Planner;
 
     const Limits& limits_;
     const Keys& keys_;
-    const Versions& versions_;
+    History* const& history_;
 };
 
 }  // namespace gavel::statemachine

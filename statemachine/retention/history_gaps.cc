@@ -10,14 +10,23 @@ namespace gavel::statemachine {
 
 namespace {
 
+char digit_for(std::uint8_t category) { return static_cast<char>('0' + category); }
+
 std::string prefix_pattern(std::uint8_t category, std::string_view prefix) {
-    return std::string(1, static_cast<char>('0' + category)).append(prefix);
+    return std::string(1, digit_for(category)).append(prefix);
 }
 
 }  // namespace
 
+void write_exact_pattern(const Subject& subject, std::string& pattern) {
+    pattern.assign(1, digit_for(FairShare::category_of(subject)));
+    pattern.append(subject.name).push_back('\0');
+}
+
 std::string exact_pattern(const Subject& subject) {
-    return prefix_pattern(FairShare::category_of(subject), subject.name) + '\0';
+    std::string pattern;
+    write_exact_pattern(subject, pattern);
+    return pattern;
 }
 
 void GapSummary::add(std::string_view discarded, Revision revision) {

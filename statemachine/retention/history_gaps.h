@@ -16,6 +16,8 @@ namespace gavel::statemachine {
 // Returns the pattern that matches only this name. It starts with the name's category, as FairShare
 // defines it, and ends with a zero byte. Every other pattern is a prefix of such patterns.
 std::string exact_pattern(const Subject& subject);
+// Does the same without an allocation.
+void write_exact_pattern(const Subject& subject, std::string& pattern);
 
 // Collects several discarded entries into one gap, whose pattern is their common prefix.
 struct GapSummary {
@@ -45,6 +47,9 @@ public:
     // The same for the subject's name, or for all names that start with it.
     Revision floor(const Subject& subject, bool is_prefix) const;
 
+    // Returns the floor that applies to all names. Call it only after start().
+    Revision lowest_floor() const { return gaps_.begin()->second.gap->through; }
+
     void load(Ptr<HistoryGap> gap, RowMeasure measure);
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants(Revision overall_floor) const;
@@ -65,6 +70,16 @@ private:
     std::size_t limit_;
     std::map<std::string, Stored, std::less<>> gaps_;
     FairShare density_{merged_at_once};  // Each gap has a weight of 1.
+};
+
+// The events that watches can no longer see, and the deletions that reads can no longer see.
+struct Gaps {
+    explicit Gaps(std::size_t limit)
+        : events(HistoryGap::Kind::watch_history, limit),
+          keys(HistoryGap::Kind::key_history, limit) {}
+
+    HistoryGaps events;
+    HistoryGaps keys;
 };
 
 }  // namespace gavel::statemachine

@@ -11,6 +11,7 @@
 
 #include "base/exhaustive.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "statemachine/limits.h"
 #include "statemachine/rows/row_hash.h"
 
@@ -18,8 +19,8 @@ namespace gavel::statemachine {
 
 namespace {
 
-constexpr auto table_max = static_cast<std::size_t>(Table::gaps);
-static_assert(is_last_enumerator<Table::gaps>);
+constexpr auto table_max = static_cast<std::size_t>(Table::segments);
+static_assert(is_last_enumerator<Table::segments>);
 
 // The most significant byte first: bytewise order is numeric order.
 template <std::size_t width>
@@ -102,6 +103,8 @@ RowKey delay_row(std::string_view key) { return {Table::delays, std::string(key)
 
 RowKey history_row(Revision revision) { return {Table::history, big_endian<8>(revision)}; }
 
+RowKey segment_row(std::uint64_t number) { return {Table::segments, big_endian<8>(number)}; }
+
 RowKey gap_row(const HistoryGap& gap) {
     return {Table::gaps, (gap.kind == HistoryGap::Kind::watch_history ? 'w' : 'k') + gap.pattern};
 }
@@ -156,6 +159,24 @@ RowKey token_row(TokenId id) { return {Table::access, 't' + big_endian<8>(id)}; 
 // The ID of a session and the place of a waiter are the revisions that created them.
 Revision earliest_revision_of(const RowKey& row) {
     return belongs_to_a_session(row.table) ? number_in(row) : 0;
+}
+
+void prefetch_row(const Row& row) {
+    prefetch(row.key.key);
+    std::visit(
+        []<class Value>(const Value& value) {
+            // The count of owners precedes the object.
+            if constexpr (!std::is_same_v<Value, std::monostate>)
+                prefetch(reinterpret_cast<const char*>(value.get()) - 16, 16 + sizeof *value);
+        },
+        row.value);
+}
+
+void prefetch_texts(const Row& row) {
+    if (const auto* key = std::get_if<Ptr<KeyValue>>(&row.value)) {
+        prefetch((*key)->key);
+        (*key)->value.prefetch_size();
+    }
 }
 
 void RowSums::add(Table table, RowMeasure row) {

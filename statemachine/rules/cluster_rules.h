@@ -40,7 +40,7 @@ struct Rules<ChangeMembers> : NeedsOnly<Permission::Kind::joining>,
                               HasReserve<KeyPool::administration>,
                               IsCheap {
     static Outcome apply(Tables& tables, Step& step, const ChangeMembers& command) {
-        Outcome outcome = tables.members.change(step.revision, command, step.events);
+        Outcome outcome = tables.members.change(tables.globals.slot, command, step.events);
         if (step.owner() == invited_id && std::holds_alternative<MembersChanged>(outcome)) {
             const auto& joining = std::get<AddMember>(command.changes.front());
             tables.registry.redeem_invitation(step, step.caller->token, joining.incarnation);

@@ -183,7 +183,7 @@ struct Rules<RollBack> : ChangesOnlyKeys, UsesNoSession, HasNoReserve {
         const Timeline& timeline = basis.tables.timeline;
         if (!command.is_prefix) return value_cost(timeline.at(command.target, command.to).value);
         const std::uint64_t names = name_cost * timeline.name_count(command.target, names_counted);
-        if (names >= cost_max || command.to > basis.tables.globals.applied) return names;
+        if (names >= cost_max || command.to > basis.tables.globals.revision()) return names;
         const KeysAt restored = timeline.list(command.target, {}, names_counted, command.to);
         return names + sum_costs(restored.keys, value_cost);
     }
@@ -197,12 +197,12 @@ struct Rules<ErasePast> : NeedsOnly<Permission::Kind::operators>,
                           IsCheap {
     static Outcome apply(Tables& tables, Step& step, const ErasePast& command) {
         const std::string& key = command.key;
-        const auto present = tables.keys.find(key);
-        const bool was_logged = tables.history.erase(step, key, present ? present->modified : 0);
+        const std::optional<std::size_t> erased = tables.history->erase(step, key);
         tables.pins.drop_covering(key);
-        const bool is_known = present || was_logged || tables.versions.find(key) != nullptr;
-        if (!is_known && step.level >= one_holder_level) return KeyNotFound{};
-        return PastErased{tables.versions.erase(step, key, present != nullptr)};
+        if (!erased && !tables.keys.find(key) && step.level >= one_holder_level)
+            return KeyNotFound{};
+        if (step.level >= change_log_level) tables.globals.erased_at = step.revision;
+        return PastErased{erased.value_or(0)};
     }
 };
 

@@ -174,19 +174,6 @@ public:
     }
     int keys() const { return keys_; }
 
-    // Until nothing is left of what changed before, on the way of the events.
-    void make_small_changes() const {
-        std::atomic<int> left = 17'000;
-        std::vector<std::thread> writers;
-        for (const auto& key : small_keys) {
-            writers.emplace_back([&, key] {
-                auto client = cluster_.client(leader_);
-                while (left-- > 0) EXPECT_TRUE(client.call("PUT", key, "v").ok());
-            });
-        }
-        for (auto& writer : writers) writer.join();
-    }
-
     // Requests of which nothing but their keys is kept, each with as long an outcome as there is.
     void use_idempotency_keys(int count) const {
         std::string gets = R"({"get":{"key":"a"}})";
@@ -263,15 +250,9 @@ TEST(ClusterQuota, OfTheDiskLeavesRoomForTheStateOfAnotherMember) {
     cluster.expect_that_a_member_can_take_the_state_over();
 }
 
-// Where small changes came last more keys find room; when their values are replaced then, what
-// changed lately grows though the state may not.
+// Replaced values become history, so the state grows although no key is added.
 TEST(ClusterQuota, OfTheDiskLeavesRoomForWhatChangesWhileItIsFull) {
     FullCluster cluster;
-    const int before = cluster.keys();
-    cluster.make_small_changes();
-    ASSERT_TRUE(eventually([&] { return cluster.put(before).ok(); })) << "there is room again";
-    cluster.fill();
-    ASSERT_GT(cluster.keys(), before + 30);
     for (int i = 0; i < 200; ++i) ASSERT_TRUE(cluster.put(i % cluster.keys()).ok());
     cluster.expect_that_a_member_can_take_the_state_over();
 }

@@ -249,11 +249,12 @@ class ClusterWatchHistory : public testing::Test {
 protected:
     void SetUp() override {
         writer_.emplace(cluster_.client(cluster_.leader()));
-        // 32 MiB are kept (docs/limits.md, History).
+        // 128 MiB of old values are kept, and at most 100 of one key (docs/limits.md, History).
         const std::string large(900'000, '.');
-        for (int i = 0; i < 40; ++i) {
-            writer_->put("edge/key", large);
-            writer_->remove("edge/key");
+        for (int i = 0; i < 160; ++i) {
+            const char* key = i % 2 == 0 ? "edge/other" : "edge/key";
+            writer_->put(key, large);
+            writer_->remove(key);
         }
         const auto floor = floor_of(cluster_.client(cluster_.leader()));
         ASSERT_GT(floor, 0U) << "nothing was forgotten";
@@ -264,7 +265,7 @@ protected:
         EXPECT_EQ(answer.json().value("code", ""), "compacted") << answer.body.substr(0, 500);
         return answer.json().value("oldest_revision", 0UL);
     }
-    // The slot of the state that a member began with.
+    // The revision of the state that a member began with.
     std::uint64_t restored_by(std::size_t member) const {
         const std::string log = cluster_.log(member);
         const auto serving = log.rfind("\"message\":\"serving\"");
@@ -287,8 +288,9 @@ protected:
                 EXPECT_EQ(refused.json().value("oldest_revision", 0UL), floor_);
             }
             for (std::uint64_t since = floor_; since < floor_ + 4; ++since) {
-                const auto expected = writer_->after(since, "edge/");
-                ASSERT_FALSE(expected.empty());
+                auto expected = writer_->after(since, "edge/");
+                ASSERT_GT(expected.size(), 20U);
+                expected.resize(20);
                 EXPECT_EQ(told_after(cluster_.client(member), "edge/", since, expected.size()),
                           expected)
                     << "since " << since;
@@ -424,7 +426,7 @@ TEST(ClusterWatch, ThatReadsIsNotKeptBackByThoseThatDoNotAndThoseMissNothingUnsa
     const std::string large(100'000, '.');
     for (int i = 0; i < 480; ++i) {
         const std::uint64_t before = writer.last();
-        writer.put("app/" + std::to_string(i % 7), large);
+        writer.put("app/large", large);
         if (i % 16 != 0) continue;
         ASSERT_EQ(told_after(cluster.client(member), "app/", before, 1),
                   writer.after(before, "app/"))

@@ -44,13 +44,13 @@ void Executors::execute(MemberId id, Slot slot, const Value& value) {
 
 Applied Executors::apply(Machine& machine, Slot slot, const Value& value) {
     if (value.is_noop()) {
-        machine.apply_noop(slot.number);
+        machine.apply_noop(slot);
         return {};
     }
     const auto entry = proto::decode_entry(value.command.view());
     invariant(entry.has_value(), "what was chosen can be decoded: gaveld would end here, too");
     commands_.insert(entry->command.index());
-    return machine.apply(slot.number, *entry);
+    return machine.apply(slot, *entry);
 }
 
 void Executors::store(MemberId id) {
@@ -85,7 +85,7 @@ void Executors::restore(MemberId id) {
 const Machine& Executors::newest() {
     const auto newest =
         std::max_element(members_.begin(), members_.end(), [](const auto& one, const auto& other) {
-            return one.second.machine.applied() < other.second.machine.applied();
+            return one.second.machine.revision() < other.second.machine.revision();
         });
     return newest->second.machine;
 }

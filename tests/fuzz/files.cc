@@ -112,7 +112,7 @@ Inputs frames_of(const Sample& sample) {
     std::string globals{Frame::globals};
     append_u64(globals, statemachine::state_hash(sample.globals));
     return {"Hformat_level=1\ncluster_id=c0ffee\nalpha=2\nmember_id=1\nname=n1\nrevision=" +
-                std::to_string(sample.globals.applied) + '\n',
+                std::to_string(sample.globals.slot.number) + '\n',
             rows, globals + proto::encode(sample.globals)};
 }
 

@@ -15,7 +15,7 @@ std::vector<Sample> samples() {
         statemachine::Chance chance(seed, 1 + seed % statemachine::newest_level);
         statemachine::Machine machine = fresh_machine();
         for (statemachine::Revision slot = 1; slot <= 30; ++slot) {
-            machine.apply(slot, made[seed].entries.emplace_back(chance.entry(machine)));
+            machine.apply(Slot{slot}, made[seed].entries.emplace_back(chance.entry(machine)));
         }
         made[seed].rows = machine.rows();
         made[seed].globals = machine.globals();

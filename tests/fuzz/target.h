@@ -29,6 +29,7 @@ Target json_target();
 Target jwt_target();
 Target messages_target();
 Target pattern_target();
+Target records_target();
 Target rows_target();
 Target schema_target();
 Target sse_target();

@@ -5,6 +5,7 @@
 #include "daemon/peers/frame.h"
 #include "persistence/lmdb/record.h"
 #include "proto/codec.h"
+#include "statemachine/history/log_record.h"
 #include "tests/fuzz/samples.h"
 #include "tests/fuzz/target.h"
 #include "tests/support/frames.h"
@@ -173,13 +174,15 @@ void execute_entries(std::string_view input) {
     while (!input.empty()) {
         const std::string_view bytes = take_until(input, part_mark);
         decode_twice(bytes, [](std::string_view input) { return proto::decode_entry(input); });
-        const auto entry = proto::decode_entry(bytes);
-        // A stamp is the time of a leader's clock, which counts nanoseconds in 64 bits.
-        if (!entry || entry->stamp > INT64_MAX / 1'000'000) continue;
-        for (const auto& [key, value] : machine.apply(machine.applied() + 1, *entry).changed) {
-            if (std::holds_alternative<std::monostate>(value)) continue;
-            demand(proto::decode_row(key.table, proto::encode(value)).has_value(),
-                   "a row that a command leaves can be read again");
+        const Slot slot = machine.slot().next();
+        for (const auto& entry : proto::decode_slot({Bytes(bytes)}).entries) {
+            // A stamp is the time of a leader's clock, which counts nanoseconds in 64 bits.
+            if (!entry || entry->stamp > INT64_MAX / 1'000'000) continue;
+            for (const auto& [key, value] : machine.apply(slot, *entry).changed) {
+                if (std::holds_alternative<std::monostate>(value)) continue;
+                demand(proto::decode_row(key.table, proto::encode(value)).has_value(),
+                       "a row that a command leaves can be read again");
+            }
         }
     }
     machine.check_invariants();
@@ -196,6 +199,40 @@ Inputs some_entries() {
         std::string& input = inputs.emplace_back();
         for (const auto& entry : sample.entries) input.append(proto::encode(entry)) += part_mark;
     }
+    const Bytes put =
+        proto::encode(statemachine::Entry{.command = statemachine::PutKey{.key = "k"}});
+    inputs.push_back(
+        proto::encode(
+            statemachine::Entry{.command = statemachine::RaiseLevel{statemachine::newest_level, 1}})
+            .append(part_mark) += proto::encode_slot(std::vector{put, put}, 1, false, {}));
+    return inputs;
+}
+
+// A segment of the change log comes from a disk or from another member.
+void read_log_records(std::string_view input) {
+    std::string buffer;
+    while (const auto record = statemachine::take_record(input)) {
+        std::string_view again = statemachine::encode(*record, buffer);
+        demand(statemachine::name_in(again.data()) == record->name,
+               "a record starts with its name");
+        demand(statemachine::take_record(again) == record && again.empty(),
+               "a record that is read and written is read the same");
+    }
+}
+
+Inputs some_log_records() {
+    using Kind = statemachine::LogRecord::Kind;
+    const statemachine::KeyView value{.key = "name", .value = "value", .modified = 300};
+    Inputs inputs;
+    std::string buffer;
+    for (const Kind kind : {Kind::put, Kind::deletion, Kind::lock, Kind::member}) {
+        const statemachine::LogRecord record{.name = "name",
+                                             .kind = kind,
+                                             .position = {1'000, 1},
+                                             .author = "me",
+                                             .replaced = value};
+        inputs.emplace_back(statemachine::encode(record, buffer));
+    }
     return inputs;
 }
 
@@ -204,6 +241,7 @@ Inputs some_entries() {
 Target frames_target() { return {"frames", read_frames, some_frames, extreme_frames}; }
 Target messages_target() { return {"messages", read_message, some_peer_messages, extreme_fields}; }
 Target rows_target() { return {"rows", read_row, some_rows, extreme_fields}; }
+Target records_target() { return {"records", read_log_records, some_log_records, extreme_fields}; }
 Target entries_target() { return {"entries", execute_entries, some_entries, extreme_fields}; }
 
 }  // namespace gavel::fuzz

@@ -316,7 +316,7 @@ void AccessModel::check(const Entry& entry, const Applied& applied) {
 
 void AccessModel::record_change(const Entry& entry, const AccessChanged& outcome) {
     const auto& command = std::get<ChangeAccess>(entry.command);
-    const Revision now = machine_.applied();
+    const Revision now = machine_.revision();
     const bool is_on = !tables().identities.empty();
     Tables& tables = amend();
     const auto add = [&](const AddToken& token) {
@@ -371,7 +371,7 @@ void AccessModel::record_issuer(const std::string& name, const Issuer* issuer) {
     tables.issuers.erase(name);
     bool keeps_tokens = false;
     if (issuer != nullptr) {
-        (tables.issuers[name] = *issuer).revision = machine_.applied();
+        (tables.issuers[name] = *issuer).revision = machine_.revision();
         keeps_tokens = before.issuer == issuer->issuer && before.audience == issuer->audience;
         auto next = issuer->rules.begin();
         for (const ClaimRule& rule : before.rules) {
@@ -439,7 +439,7 @@ void AccessModel::record_revocation(TokenId id, const AccessChanged& outcome) {
 }
 
 void AccessModel::revoke_sign_ins_of_new_operators() {
-    const Tables& before = tables_at(machine_.applied() - 1);
+    const Tables& before = tables_at(machine_.revision() - 1);
     Tables& after = amend();
     std::erase_if(after.tokens, [&](const auto& token) {
         if (token.second.issuer.empty()) return false;
@@ -493,11 +493,11 @@ void AccessModel::record_ownership(const Entry& entry, const Outcome& outcome) {
     if (!actor) return;
     const SessionId asking = requesting_session(entry.command);
     const SessionId session = asking != 0 ? asking : created_session(outcome);
-    if (session == machine_.applied()) owners_.emplace(session, actor->who);
+    if (session == machine_.revision()) owners_.emplace(session, actor->who);
     if (std::holds_alternative<LockQueued>(outcome)) {
         const Caller caller = tables().identities.empty() ? Caller{} : entry.caller;
         for (const auto& lock : requested_locks(entry.command)) {
-            waits_[{lock, session}] = {caller, actor->who, machine_.applied()};
+            waits_[{lock, session}] = {caller, actor->who, machine_.revision()};
         }
     }
     const bool has_joined = actor->who.first.empty() && entry.request.member != 0 &&
@@ -512,7 +512,7 @@ void AccessModel::record_ownership(const Entry& entry, const Outcome& outcome) {
 // only if it asks for that. The exception is a session without a TTL, which ends with its owner's
 // last credential. From level 9 on, a holder is dismissed first.
 void AccessModel::check_sessions_ended(const ChangeAccess& command) {
-    const Tables& before = tables_at(machine_.applied() - 1);
+    const Tables& before = tables_at(machine_.revision() - 1);
     const bool revokes_tokens = std::holds_alternative<RemoveToken>(command.change) ||
                                 std::holds_alternative<SetIssuer>(command.change) ||
                                 std::holds_alternative<RemoveIssuer>(command.change);
@@ -543,7 +543,7 @@ void AccessModel::check_sessions_ended(const ChangeAccess& command) {
             const bool may_stay = must_stay || (asks_first && session->consul);
             expect(!is_revoked || (may_stay && session->dismissed != 0),
                    "who is thrown out keeps no session");
-            if (session->dismissed == machine_.applied())
+            if (session->dismissed == machine_.revision())
                 reached_.count("holder dismissed with its rights");
             expect(!is_orphaned, "a session without a TTL ends with its owner's credentials");
             continue;
@@ -573,7 +573,7 @@ void AccessModel::follow_locks(const Applied& applied) {
         expect(!waits_.contains(hold) || may_wait(lock->lock, lock->session),
                "nobody is granted a lock without the right");
     }
-    if (!tables_.contains(machine_.applied())) return;
+    if (!tables_.contains(machine_.revision())) return;
     for (const auto& waiter : machine_.waiters()) {
         expect(may_wait(waiter->lock, waiter->session), "nobody waits without the right");
     }

@@ -77,7 +77,7 @@ private:
 
     const Tables& tables_at(statemachine::Revision at) const;
     const Tables& tables() const { return tables_.rbegin()->second; }
-    Tables& amend() { return tables_.try_emplace(machine_.applied(), tables()).first->second; }
+    Tables& amend() { return tables_.try_emplace(machine_.revision(), tables()).first->second; }
     bool is_allowed(const statemachine::Entry& entry) const;
     std::optional<Principal> owner_of(statemachine::SessionId session) const;
     void record_change(const statemachine::Entry& entry,

@@ -136,7 +136,7 @@ std::optional<IdempotencyKey> AccessWorkload::idempotency_key(const Member& memb
     if (!has_tenant_level_ || prng_.chance(40)) return std::nullopt;
     std::string key = "client-of-a-guest-" + std::to_string(++keys_sent_);
     if (prng_.chance(70)) {
-        const Revision seen = prng_.chance(80) ? member.core().machine().applied() : 0;
+        const Revision seen = prng_.chance(80) ? member.core().machine().revision() : 0;
         key = "gavel-seq." + key + ".1." + std::to_string(seen);
     }
     return IdempotencyKey{key, prng_.next()};
@@ -250,7 +250,7 @@ void AccessWorkload::read(Member& member, const Caller& caller) {
             const auto rights = core->machine().access()->rights_of(caller);
             const bool may = rights != nullptr && rights->allows(Realm::config, verb::read, key);
             expect(may == world_.observer().access_model().may_read(caller, key,
-                                                                    core->machine().applied()),
+                                                                    core->machine().revision()),
                    "a read is judged by the policies of its revision");
             world_.counters().count(may ? "read allowed" : "read denied");
         });
@@ -271,7 +271,7 @@ void AccessWorkload::keep_alive(Member& member, const Caller& caller, SessionId 
             if (kept == nullptr || !kept->found) return;
             const Observer& observer = world_.observer();
             bool may = false;
-            for (Revision at = since; at <= observer.machine().applied(); ++at) {
+            for (Revision at = since; at <= observer.machine().revision(); ++at) {
                 may = may || observer.access_model().may_keep_alive(caller, session, at);
             }
             expect(may, "no keep-alive counts that began after its right had ended anywhere");

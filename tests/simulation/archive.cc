@@ -75,7 +75,7 @@ void Archive::check_list(const statemachine::Machine& machine, const std::string
         more = page.more;
     }
     expect(listed == state(prefix, true, revision), "a list of the past is what there was");
-    if (revision < machine.applied()) reached_.count("list of the past read");
+    if (revision < machine.revision()) reached_.count("list of the past read");
 }
 
 void Archive::check_roll_back(const statemachine::RollBack& command,

@@ -81,7 +81,7 @@ void Client::get(const std::string& key) {
         stale,
         [this, key, stale, call](const core::Core& core) -> Copied {
             const auto found = core.machine().key(key);
-            const std::uint64_t applied = core.machine().applied();
+            const std::uint64_t applied = core.machine().revision();
             return [this, key, stale, call, found, applied] {
                 expect(!stale || applied >= seen_revision_, "a client reads its own writes");
                 seen_revision_ = std::max(seen_revision_, applied);
@@ -217,7 +217,7 @@ void Client::look_back() {
         stale,
         [this, back, lists, prefix, key, limit](const core::Core& core) -> Copied {
             const auto& machine = core.machine();
-            const auto revision = machine.applied() - std::min(machine.applied(), back);
+            const auto revision = machine.revision() - std::min(machine.revision(), back);
             const auto& archive = world_.observer().archive();
             if (lists) {
                 archive.check_list(machine, prefix, limit, revision);
@@ -598,7 +598,7 @@ void Client::read(bool stale, std::function<Copied(const core::Core&)> copy, uns
         [this, copy, again, seen_anywhere](const core::Core& core,
                                            const core::Turn::Answer& answer) -> Copied {
             if (std::get<core::Turn::ReadReady>(answer).failure) return again;
-            expect(core.machine().applied() >= seen_anywhere,
+            expect(core.machine().revision() >= seen_anywhere,
                    "a read sees what was executed anywhere before it was asked");
             const Copied copied = copy(core);
             return [this, copied] {

@@ -23,6 +23,9 @@ public:
     statemachine::FormatLevel level() const override {
         return proto::decode_globals(globals_).value().level;
     }
+    statemachine::Revision revision() const override {
+        return proto::decode_globals(globals_).value().revision();
+    }
     std::uint64_t applied() const override { return applied_; }
 
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
@@ -288,7 +291,7 @@ void Disk::write(const core::StateBatch& batch) {
         }
     }
     kept_.globals = proto::encode(batch.globals);
-    kept_.applied = batch.globals.applied;
+    kept_.applied = batch.globals.slot.number;
 }
 
 void Disk::on_state_durable() {
@@ -328,7 +331,7 @@ void Disk::install(const statemachine::Machine& snapshot, std::function<void()> 
 void Disk::take_over(const core::StateBatch& snapshot) {
     kept_.rows.clear();
     write(snapshot);
-    kept_.replaced = {snapshot.globals.applied};
+    kept_.replaced = {snapshot.globals.slot.number};
 }
 
 // ---- Space --------------------------------------------------------------------------------------

@@ -20,7 +20,7 @@ void Epochs::learn(const statemachine::Globals& globals) {
             if (member.role == statemachine::Role::voter) voters.insert({member.id});
         }
     }
-    known_through_ = {globals.applied + globals.alpha};
+    known_through_ = {globals.slot.number + globals.alpha};
 }
 
 bool Epochs::was_alone(MemberId member) const {

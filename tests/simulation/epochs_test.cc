@@ -34,7 +34,7 @@ TEST(Epochs, CountTheQuorumOfEachSlotInTheEpochThatGovernsIt) {
 
     // The command in slot 4 replaces everybody from slot 12 on.
     epochs.learn(
-        {.applied = 4, .alpha = 8, .epochs = {epoch(1, 1, {1, 2, 3}), epoch(2, 12, {4, 5, 6, 7})}});
+        {.slot = {4}, .alpha = 8, .epochs = {epoch(1, 1, {1, 2, 3}), epoch(2, 12, {4, 5, 6, 7})}});
 
     EXPECT_TRUE(epochs.is_quorum(Slot{11}, members({1, 3})));
     EXPECT_FALSE(epochs.is_quorum(Slot{11}, members({3, 4, 5, 6, 7})));
@@ -47,7 +47,7 @@ TEST(Epochs, RememberThoseTheStateHasForgotten) {
     Epochs epochs;
     epochs.learn({.alpha = 1, .epochs = {epoch(1, 1, {1})}});
 
-    epochs.learn({.applied = 20, .alpha = 1, .epochs = {epoch(2, 10, {2})}});
+    epochs.learn({.slot = {20}, .alpha = 1, .epochs = {epoch(2, 10, {2})}});
 
     EXPECT_TRUE(epochs.is_quorum(Slot{9}, members({1})));
     EXPECT_FALSE(epochs.is_quorum(Slot{9}, members({2})));
@@ -64,7 +64,7 @@ TEST(Epochs, DoNotCountLearners) {
 TEST(Epochs, AreKnownOnlyUpToAlphaSlotsBeyondWhatIsExecuted) {
     Epochs epochs;
 
-    epochs.learn({.applied = 4, .alpha = 3, .epochs = {epoch(1, 1, {1})}});
+    epochs.learn({.slot = {4}, .alpha = 3, .epochs = {epoch(1, 1, {1})}});
 
     EXPECT_TRUE(epochs.knows(Slot{7}));
     EXPECT_FALSE(epochs.knows(Slot{8}));

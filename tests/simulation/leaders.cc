@@ -12,7 +12,7 @@ void Leaders::on_turn(paxos::MemberId member, const core::Core& core) {
     const paxos::Slot next = std::min(replica.chosen_prefix().next(), membership.window_end());
     const Leading now{.ballot = replica.ballot().number(),
                       .epoch = membership.epoch_of(next).number,
-                      .applied = core.machine().applied()};
+                      .applied = core.machine().revision()};
 
     // This is counted when the older set's leader has just run, because a paused leader is
     // harmless.

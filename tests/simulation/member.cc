@@ -35,7 +35,7 @@ std::map<std::uint16_t, proto::Acquaintance> met_before(const Settings& settings
 core::Replayed replay_log(const paxos::Durable& log, statemachine::Machine& machine,
                           statemachine::FormatLevel program) {
     std::vector<paxos::Value> values;
-    for (paxos::Slot slot{machine.applied() + 1};
+    for (paxos::Slot slot = machine.slot().next();
          slot <= log.chosen_prefix && log.log.contains(slot); slot = slot.next()) {
         values.push_back(log.log.at(slot).proposal.value);
     }
@@ -97,7 +97,7 @@ void Member::start() {
     expect(machine.globals().level <= program_, "no program meets a state beyond its level");
     if (settings.sabotage == Sabotage::acceptor_forgets) disk_.forget_log();
     const std::uint64_t boot = disk_.next_boot();
-    around_.trace.line(around_.schedule.now(), id_.number, "starts", boot, machine.applied());
+    around_.trace.line(around_.schedule.now(), id_.number, "starts", boot, machine.slot().number);
     if (boot > 1) around_.reached.count("member restarted");
     ++run_;
     addresses_.start();
@@ -116,9 +116,9 @@ void Member::start() {
 
 void Member::make_core(statemachine::Machine machine) {
     const Settings& settings = around_.settings;
-    core::Replayed replayed = replay_log(disk_.recover({machine.applied()}), machine, program_);
+    core::Replayed replayed = replay_log(disk_.recover(machine.slot()), machine, program_);
     if (replayed.slots > 0) around_.reached.count("log replayed ahead of the core");
-    const paxos::Slot applied{machine.applied()};
+    const paxos::Slot applied = machine.slot();
     const std::uint64_t boot = disk_.directory().boot;
     // Beside old programs a member believes what its clock shows at its start.
     if (settings.outvotes_its_wrong_clock() &&
@@ -207,10 +207,11 @@ void Member::cut_watchers() {
 
 // As daemon/node/node.cc does it: the core ends here, as if in a crash that the disk outlives.
 void Member::begin_anew_from(std::unique_ptr<statemachine::Machine> snapshot) {
-    around_.trace.line(around_.schedule.now(), id_.number, "begins anew from", snapshot->applied());
+    around_.trace.line(around_.schedule.now(), id_.number, "begins anew from",
+                       snapshot->slot().number);
     around_.observer.on_snapshot(id_, *core_, *snapshot);
     // The patience is scaled down to the length of a simulated shortage.
-    const std::chrono::seconds patience = policy_.begin_install(core_->machine().applied());
+    const std::chrono::seconds patience = policy_.begin_install(core_->machine().slot().number);
     const Time abandons_at =
         around_.schedule.now() + static_cast<Time>(patience.count()) * second / 20;
     lifecycle_.begin_install(monotonic());
@@ -261,7 +262,7 @@ void Member::install_once_idle(Time abandons_at) {
     }
     if (!fits) {
         around_.reached.count("snapshot abandoned for lack of space");
-        policy_.on_install_abandoned(installing_->applied());
+        policy_.on_install_abandoned(installing_->slot().number);
         return end_install();
     }
     disk_.install(*installing_, [this, run] {
@@ -674,12 +675,12 @@ void Member::tick() {
         policy_.on_commit_begun(seen);
         state_handed_at_ = now;
         weight_paid_ = 0;
-        const bool mends = core_->machine().applied() % 16 == 0;  // As after damage to a file.
+        const bool mends = core_->machine().slot().number % 16 == 0;  // As after damage to a file.
         if (mends) around_.reached.count("state written anew");
         disk_.commit_state(mends ? core_->take_whole_state() : core_->take_state_batch());
     }
     around_.observer.on_state_durable(id_, disk_.durable_applied());
-    core_->on_state_durable(disk_.durable_applied());
+    core_->on_state_durable({disk_.durable_applied()});
     source_->tick(monotonic());
     if (around_.settings.move_every > 0 && own_fate_.chance(5))
         addresses_.update(globals(), wall() - clock_leap_ms_);
@@ -702,7 +703,7 @@ void Member::tick() {
 core::DiskObservation Member::observe() const {
     core::DiskObservation seen = disk_.observe();
     seen.now = monotonic();
-    seen.applied = globals().applied;
+    seen.applied = globals().slot.number;
     seen.is_installing = lifecycle_.phase() == core::Lifecycle::Phase::installing;
     if (core_) seen.core = core::observe_core(*core_);
     return seen;
@@ -803,7 +804,7 @@ void Member::spend(core::Turn turn) {
     }
     if (!turn.records.empty()) {
         around_.trace.line(around_.schedule.now(), id_.number, "records", turn.records.size(),
-                           "applied", core_->machine().applied());
+                           "applied", core_->machine().slot().number);
     }
     const std::uint64_t run = run_;
     const bool writes = !turn.records.empty();

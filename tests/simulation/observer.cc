@@ -30,6 +30,7 @@ Observer::Observer(const Settings& settings, const Schedule& schedule, Reached& 
       leaders_(reached) {
     epochs_.learn(machine_.globals());
     hashes_.push_back(machine_.hash());
+    revisions_.push_back(0);
     for (const auto& filter : watch_filters()) known_.push_back(Known::of(machine_, filter));
     learn({});
 }
@@ -53,10 +54,12 @@ void Observer::on_start(MemberId member, std::uint64_t boot, Slot restored,
            "a promise outlives a restart");
     expect(sabotaged_ || boot > seen.boot, "no two runs have one boot number");
     expect(sabotaged_ || (restored.number <= chosen_prefix() &&
-                          core.machine().hash() == hash_at(core.machine().applied())),
+                          core.machine().hash() == hash_at(core.machine().slot().number)),
            "a member starts from a state that all had at that slot");
     seen.boot = boot;
-    seen.change = seen.applied = restored.number;
+    seen.applied = restored.number;
+    seen.change = seen.revision =
+        restored.number < revisions_.size() ? revisions_[restored.number] : 0;
     seen.role = {};
     seen.reached = {};
     seen.learned_by_votes = 0;
@@ -74,12 +77,12 @@ void Observer::on_kept(const paxos::Durable& log, Slot restored) const {
 
 void Observer::on_snapshot(MemberId member, const core::Core& core,
                            const statemachine::Machine& snapshot) {
-    const Revision slot = snapshot.applied();
+    const std::uint64_t slot = snapshot.slot().number;
     expect(slot <= chosen_prefix() && snapshot.hash() == hash_at(slot),
            "a snapshot is the state that all had at that slot");
-    expect(slot > core.machine().applied(), "a snapshot leads ahead");
+    expect(snapshot.slot() > core.machine().slot(), "a snapshot leads ahead");
     snapshot.check_invariants();
-    installed_[member] = slot;
+    installed_[member] = snapshot.revision();
     if (slot + settings_.alpha > chosen_prefix()) reached_.count("snapshot inside the window");
     if (snapshot.globals().epochs.size() > 1) reached_.count("snapshot with an epoch pending");
     // How far behind the command that changed the members, up to where the new set governs.
@@ -94,7 +97,7 @@ void Observer::on_snapshot(MemberId member, const core::Core& core,
         reached_.count("snapshot below what was accepted");
         break;
     }
-    for (Slot each{core.machine().applied() + 1}; each.number <= slot; each = each.next()) {
+    for (Slot each = core.machine().slot().next(); each.number <= slot; each = each.next()) {
         const auto& [proposals, accepted, chosen] = slots_[each];
         if (!accepted.contains(member)) continue;
         if (proposals.at(accepted.at(member)).value != hash64(chosen.value().command.view())) {
@@ -213,45 +216,63 @@ void Observer::note_chosen(Slot slot, const paxos::Value& value) {
 
 void Observer::execute_chosen() {
     for (;;) {
-        const Revision slot = hashes_.size();
-        const auto& next = slots_[{slot}].chosen;
+        const Slot slot{hashes_.size()};
+        const auto& next = slots_[slot].chosen;
         if (!next) return;
-        if (next->is_noop()) {
-            machine_.apply_noop(slot);
-        } else {
-            const auto entry = proto::decode_entry(next->command.view());
-            expect(entry.has_value(), "a chosen command can be decoded");
-            levels_.before(*entry, machine_.globals());
-            const auto applied = machine_.apply(slot, *entry);
-            levels_.after(applied, machine_.globals());
-            if (applied.repeated) reached_.count("command repeated");
-            if (std::holds_alternative<statemachine::RequestTooOld>(applied.outcome)) {
-                reached_.count("request too old");
-            }
-            if (!applied.repeated) outcomes_.emplace(slot, applied.outcome);
-            for (const auto& row : applied.changed) {
-                const auto* change =
-                    std::get_if<statemachine::Ptr<statemachine::Change>>(&row.value);
-                if (change != nullptr) changes_.emplace(slot, text_of(**change));
-            }
-            if (std::holds_alternative<statemachine::LeaderStart>(entry->command)) {
-                leaders_.on_leader_start(slot, entry->request.number);
-            }
-            tell(slot, *entry, applied);
-            writes_.check(*entry, applied);
-            consul_.check(*entry, applied);
-            rules_.check(*entry, applied);
-            learn(applied.events);
-            archive_.note(applied);
-            if (const auto* back = std::get_if<statemachine::RollBack>(&entry->command)) {
-                archive_.check_roll_back(*back, applied);
-            }
+        const auto [entries, has_undecodable] = proto::decode_slot(*next);
+        expect(!has_undecodable, "a chosen command can be decoded");
+        if (entries.size() > 1) {
+            expect(machine_.globals().level >= statemachine::batch_level,
+                   "no batch is chosen below its level");
+            reached_.count("several commands in a slot");
         }
-        if (known_at_.size() == slot) learn({});
+        for (const auto& entry : entries) {
+            const Revision revision = known_at_.size();
+            entry ? execute(slot, *entry) : machine_.apply_noop(slot);
+            expect(machine_.revision() == revision, "each command takes the next revision");
+            if (!entry) learn({});
+        }
         epochs_.learn(machine_.globals());
         check_members();
         hashes_.push_back(machine_.hash());
-        if (slot % 64 == 0) check_state();
+        revisions_.push_back(machine_.revision());
+        if (slot.number % 64 == 0) check_state();
+    }
+}
+
+void Observer::execute(Slot slot, const statemachine::Entry& entry) {
+    levels_.before(entry, machine_.globals());
+    const bool had_change_log = machine_.globals().next_segment != 0;
+    const auto applied = machine_.apply(slot, entry);
+    const Revision revision = machine_.revision();
+    levels_.after(applied, machine_.globals());
+    if (applied.repeated) reached_.count("command repeated");
+    if (std::holds_alternative<statemachine::RequestTooOld>(applied.outcome)) {
+        reached_.count("request too old");
+    }
+    if (!applied.repeated) outcomes_.emplace(revision, applied.outcome);
+    if (!applied.events.empty())
+        changes_.emplace(revision, statemachine::change_of(applied.events));
+    for (const auto& [key, value] : applied.changed) {
+        const bool is_gone = std::holds_alternative<std::monostate>(value);
+        if (key.table == statemachine::Table::segments)
+            reached_.count(is_gone ? "segment dropped" : "segment written");
+        if (key.table == statemachine::Table::versions && !had_change_log &&
+            machine_.globals().next_segment != 0) {
+            reached_.count("version moved into the change log");
+        }
+    }
+    if (std::holds_alternative<statemachine::LeaderStart>(entry.command)) {
+        leaders_.on_leader_start(revision, entry.request.number);
+    }
+    tell(slot.number, entry, applied);
+    writes_.check(entry, applied);
+    consul_.check(entry, applied);
+    rules_.check(entry, applied);
+    learn(applied.events);
+    archive_.note(applied);
+    if (const auto* back = std::get_if<statemachine::RollBack>(&entry.command)) {
+        archive_.check_roll_back(*back, applied);
     }
 }
 
@@ -318,11 +339,10 @@ bool Observer::is_replaced(statemachine::MemberNumber member) const {
     const auto& globals = machine_.globals();
     if (!core::is_gone(globals, member)) return false;
     const auto left = std::ranges::find(globals.removed, member, &statemachine::RemovedMember::id);
-    return left == globals.removed.end() ||
-           has_followers({left->first_slot}, Slot{globals.applied}.next());
+    return left == globals.removed.end() || has_followers({left->first_slot}, globals.slot.next());
 }
 
-// At each slot, what one knows who heard all events.
+// At each revision, what one knows who heard all events.
 void Observer::learn(const std::vector<statemachine::Event>& events) {
     std::vector<std::uint64_t> hashes;
     for (std::size_t i = 0; i < known_.size(); ++i) {
@@ -437,14 +457,15 @@ void Observer::check_message(MemberId from, const paxos::Message& message) {
 void Observer::look_at(MemberId member, const core::Core& core) {
     core.replica().check_invariants();
     Seen& seen = members_[member];
-    const Revision applied = core.machine().applied();
+    const std::uint64_t applied = core.machine().slot().number;
     expect(applied <= chosen_prefix(), "only what a durable quorum chose is executed");
     expect(applied >= seen.applied, "the applied slot only grows");
     if (applied != seen.applied) {
         expect(core.machine().hash() == hash_at(applied), "at one slot all states are equal");
     }
     seen.applied = applied;
-    executed_ = std::max(executed_, applied);
+    seen.revision = core.machine().revision();
+    executed_ = std::max(executed_, seen.revision);
 }
 
 void Observer::on_turn(MemberId member, const core::Core& core, const core::Turn& turn) {
@@ -468,11 +489,11 @@ void Observer::check_changes(Seen& seen, const core::Turn& turn) {
         const auto expected = changes_.upper_bound(seen.change);
         expect(expected != changes_.end() && expected->first == change->revision,
                "subscribers miss no change and see none twice");
-        expect(expected->second == text_of(*change), "a change is the same everywhere");
+        expect(text_of(*expected->second) == text_of(*change), "a change is the same everywhere");
         seen.change = change->revision;
     }
     const auto next = changes_.upper_bound(seen.change);
-    expect(next == changes_.end() || next->first > seen.applied,
+    expect(next == changes_.end() || next->first > seen.revision,
            "subscribers see a change when it is executed");
 }
 
@@ -496,7 +517,7 @@ void Observer::count_reached(Seen& seen, const core::Core& core) {
 // ---- What clients are told ----------------------------------------------------------------------
 
 void Observer::on_answer(MemberId by, const core::Executed& answer) const {
-    expect(answer.revision <= chosen_prefix() && answer.applied <= chosen_prefix(),
+    expect(answer.revision <= machine_.revision() && answer.applied <= machine_.revision(),
            "a client is told only of what is chosen");
     if (std::holds_alternative<statemachine::RequestTooOld>(answer.outcome)) {
         expect(core::is_gone(machine_.globals(), by.number),
@@ -527,13 +548,28 @@ void Observer::on_watched(Revision since, const statemachine::Change& change) co
     const auto expected = changes_.upper_bound(since);
     expect(expected != changes_.end() && expected->first == change.revision,
            "a watcher misses no change and sees none twice");
-    expect(expected->second == text_of(change), "a watcher sees a change as it was made");
+    expect(text_of(*expected->second) == text_of(change), "a watcher sees a change as it was made");
 }
 
 void Observer::on_watched_all(Revision since, Revision through) const {
     const auto next = changes_.upper_bound(since);
     expect(next == changes_.end() || next->first > through,
            "a watcher sees every change of the history");
+}
+
+void Observer::on_resumed(const core::WatchFilter& filter, Revision since, Revision through,
+                          const std::vector<statemachine::Ptr<statemachine::Change>>& read) const {
+    const auto append_matching = [&filter](std::string& text, statemachine::Change change) {
+        std::erase_if(change.events,
+                      [&](const auto& event) { return !filter.matches(event.body); });
+        for (auto& event : change.events) event.last = false;
+        if (!change.events.empty()) text += text_of(change) + '\n';
+    };
+    std::string expected, found;
+    for (auto at = changes_.upper_bound(since); at != changes_.end() && at->first <= through; ++at)
+        append_matching(expected, *at->second);
+    for (const auto& change : read) append_matching(found, *change);
+    expect(found == expected, "a page of the history has exactly the events that a filter matches");
 }
 
 std::string Observer::text_of(const statemachine::Change& change) {

@@ -95,12 +95,16 @@ public:
     void on_watched(statemachine::Revision since, const statemachine::Change& change) const;
     // ... and of nothing else up to `through`.
     void on_watched_all(statemachine::Revision since, statemachine::Revision through) const;
+    // A watcher with this filter has read these changes for the revisions in (since, through].
+    void on_resumed(const core::WatchFilter& filter, statemachine::Revision since,
+                    statemachine::Revision through,
+                    const std::vector<statemachine::Ptr<statemachine::Change>>& read) const;
     // What one knows who has heard all events up to there that a filter wants.
     std::uint64_t known_at(statemachine::Revision revision, std::size_t filter) const {
         return known_at_.at(revision).at(filter);
     }
     bool has_change(statemachine::Revision revision) const { return changes_.contains(revision); }
-    // The latest state that a member fetched is that of this slot; 0: it never did.
+    // The latest state that a member fetched is that of this revision; 0: it never did.
     statemachine::Revision installed_by(paxos::MemberId member) const {
         const auto at = installed_.find(member);
         return at == installed_.end() ? 0 : at->second;
@@ -119,7 +123,7 @@ public:
     std::uint64_t chosen_prefix() const { return hashes_.size() - 1; }
     std::uint64_t hash_at(std::uint64_t slot) const { return hashes_.at(slot); }
     const statemachine::Machine& machine() const { return machine_; }
-    // The highest slot that any member has executed.
+    // The highest revision that any member has executed.
     statemachine::Revision executed_anywhere() const { return executed_; }
     // The latest ballot at which a member led.
     paxos::Ballot leading() const { return leading_; }
@@ -133,7 +137,8 @@ private:
         std::uint64_t boot{};
         // Of this run.
         statemachine::Revision change{};
-        statemachine::Revision applied{};
+        std::uint64_t applied{};  // This is a slot.
+        statemachine::Revision revision{};
         paxos::Role role{};
         paxos::Proposer::Reached reached{};
         std::uint64_t learned_by_votes{};
@@ -147,6 +152,7 @@ private:
     void check_reports(paxos::MemberId from, const paxos::Promise& promise);
     void note_chosen(paxos::Slot slot, const paxos::Value& value);
     void execute_chosen();
+    void execute(paxos::Slot slot, const statemachine::Entry& entry);
     void tell(statemachine::Revision slot, const statemachine::Entry& entry,
               const statemachine::Applied& applied);
     void learn(const std::vector<statemachine::Event>& events);
@@ -179,11 +185,12 @@ private:
     StateRules rules_;
     Epochs epochs_;
     std::map<statemachine::MemberNumber, std::uint64_t> directories_;
-    std::vector<std::uint64_t> hashes_;  // By slot.
+    std::vector<std::uint64_t> hashes_;              // By slot.
+    std::vector<statemachine::Revision> revisions_;  // By slot.
     std::map<statemachine::Revision, statemachine::Outcome> outcomes_;
-    std::map<statemachine::Revision, std::string> changes_;
+    std::map<statemachine::Revision, statemachine::Ptr<statemachine::Change>> changes_;
     std::vector<Known> known_;                          // By filter.
-    std::vector<std::vector<std::uint64_t>> known_at_;  // By slot, its hashes.
+    std::vector<std::vector<std::uint64_t>> known_at_;  // By revision, its hashes.
     std::map<paxos::MemberId, statemachine::Revision> installed_;
     Archive archive_;
     Leaders leaders_;

@@ -1,5 +1,6 @@
 #include "tests/simulation/room.h"
 
+#include <algorithm>
 #include <iterator>
 #include <optional>
 #include <variant>
@@ -20,6 +21,16 @@ std::int64_t size_of(const Ptr<KeyValue>& value) {
 template <class Put>
 std::int64_t size_of_put(const Put& put) {
     return static_cast<std::int64_t>(put.key.size() + put.value.size());
+}
+
+// Labels count as far as they exceed an ordinary size. Only bulk puts have such labels.
+std::int64_t label_growth(const PutKey& put, const Ptr<KeyValue>& old) {
+    const auto excess = [](const auto& value, std::size_t more) {
+        const std::size_t bytes =
+            value.content_type.size() + value.author.size() + value.reason.size();
+        return std::max<std::int64_t>(static_cast<std::int64_t>(bytes + more) - 128, 0);
+    };
+    return old ? excess(put, 0) - excess(*old, old->identity.size()) : 0;
 }
 
 bool is_ephemeral(const Ptr<KeyValue>& value) { return value && value->session != 0; }
@@ -107,7 +118,9 @@ void Room::check_refusal(const Entry& entry, const Outcome& outcome) const {
 
 void Room::check_spared(const Entry& entry, const Use& wanted) const {
     expect(entry.spares_room, "room is refused only while it is spared");
-    expect(wanted.keys > 0 || wanted.bytes > 0 || adds(entry.command),
+    const auto* put = std::get_if<PutKey>(&entry.command);
+    const std::int64_t labels = put != nullptr ? label_growth(*put, present(put->key)) : 0;
+    expect(wanted.keys > 0 || wanted.bytes > 0 || wanted.bytes + labels > 0 || adds(entry.command),
            "what shrinks is never refused");
 }
 

@@ -17,7 +17,7 @@ class RoomTest : public testing::Test {
 protected:
     Applied apply(const Command& command, bool spares_room = false) {
         entry_ = {.request = {1, 1, ++requests_}, .command = command, .spares_room = spares_room};
-        return machine_.apply(machine_.applied() + 1, entry_);
+        return machine_.apply(machine_.slot().next(), entry_);
     }
     void run(const Command& command, bool spares_room = false) {
         const Applied applied = apply(command, spares_room);
@@ -34,7 +34,7 @@ protected:
     // As if the command had been refused so, and had done nothing.
     std::string refuse(const Command& command, Outcome outcome, bool spares_room = false) {
         entry_ = {.request = {1, 1, ++requests_}, .command = command, .spares_room = spares_room};
-        return judge({.revision = machine_.applied() + 1, .outcome = std::move(outcome)});
+        return judge({.revision = machine_.revision() + 1, .outcome = std::move(outcome)});
     }
 
     Machine machine_{{}, 8, {{.id = 1, .name = "m1"}}};
@@ -95,6 +95,11 @@ TEST_F(RoomTest, FailsARefusalOfWhatShrinks) {
     EXPECT_EQ(refuse(DeleteKey{.key = "q/a"}, StorageFull{}, true), claim);
     EXPECT_EQ(refuse(PutKey{.key = "q/a", .value = "123"}, StorageFull{}, true), claim);
     EXPECT_EQ(refuse(PutKey{.key = "q/a", .value = "12345"}, StorageFull{}, true), "");
+    const auto with_reason = [](std::size_t size) {
+        return PutKey{.key = "q/a", .value = "123", .reason = std::string(size, 'r')};
+    };
+    EXPECT_EQ(refuse(with_reason(129), StorageFull{}, true), claim);
+    EXPECT_EQ(refuse(with_reason(130), StorageFull{}, true), "");
     EXPECT_EQ(refuse(PutKey{.key = "q/a", .value = "12345"}, StorageFull{}),
               "room is refused only while it is spared");
 }

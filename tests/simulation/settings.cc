@@ -57,6 +57,8 @@ void set_limits(Settings& settings, Prng& prng) {
     if (prng.chance(50)) settings.state_limits.history_changes = prng.between(4, 64);
     if (settings.seed % 4 != 0)
         settings.state_limits.retained_history_bytes = settings.seed % 37 * 1'000;
+    if (settings.seed % 8 != 0) settings.state_limits.segment_bytes = 40 + settings.seed % 29 * 60;
+    if (settings.seed % 13 == 0) settings.core_limits.batch = 2;
     if (settings.seed % 3 == 0) settings.state_limits.history_gaps = 1 + settings.seed % 11;
     if (settings.seed % 5 == 0) settings.state_limits.retained_history_ms = 3'000;
 }

@@ -100,7 +100,7 @@ Tenant::Made Tenant::tight() {
     }
     if (dice < 15) {
         return [back = squeeze_prng_.below(60)](const core::Core& core) -> Command {
-            const Revision now = core.machine().applied();
+            const Revision now = core.machine().revision();
             return RollBack{.target = "q/", .is_prefix = true, .to = now - std::min(now, back)};
         };
     }

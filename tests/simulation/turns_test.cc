@@ -17,7 +17,7 @@ class TurnsTest : public testing::Test {
 protected:
     Applied apply(const Command& command) {
         entry_ = {.request = {1, 1, ++requests_}, .command = command};
-        return machine_.apply(machine_.applied() + 1, entry_);
+        return machine_.apply(machine_.slot().next(), entry_);
     }
     Outcome run(const Command& command) {
         const Applied applied = apply(command);
@@ -76,14 +76,14 @@ TEST_F(TurnsTest, HaveNothingAgainstAQueueThatIsServedFromTheFront) {
     run(ReleaseLock{.name = "l", .session = a});
     run(EndSession{b});
     EXPECT_EQ(reached_.times("shared lock granted to several together"), 1U);
-    EXPECT_TRUE(turns_.is_live("l", machine_.applied(), d));
+    EXPECT_TRUE(turns_.is_live("l", machine_.revision(), d));
 
     run(acquire(a));
     run(ExpireSessions{.sessions = {d}});
     run(ReleaseLock{.name = "l", .session = c});
-    EXPECT_FALSE(turns_.is_live("l", machine_.applied(), a)) << "the delay of whoever lapsed";
-    run(EndLockDelay{.name = "l", .delayed_at = machine_.applied() - 1});
-    EXPECT_TRUE(turns_.is_live("l", machine_.applied(), a));
+    EXPECT_FALSE(turns_.is_live("l", machine_.revision(), a)) << "the delay of whoever lapsed";
+    run(EndLockDelay{.name = "l", .delayed_at = machine_.revision() - 1});
+    EXPECT_TRUE(turns_.is_live("l", machine_.revision(), a));
 }
 
 TEST_F(TurnsTest, FailAReaderThatOvertakesAWriter) {

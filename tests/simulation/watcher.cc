@@ -1,6 +1,7 @@
 #include "tests/simulation/watcher.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "tests/simulation/failure.h"
 #include "tests/simulation/world.h"
@@ -9,6 +10,7 @@ namespace gavel::simulation {
 
 using statemachine::Change;
 using statemachine::Machine;
+using statemachine::Revision;
 
 namespace {
 
@@ -81,7 +83,7 @@ void Watcher::move_on_later(std::uint64_t attachment, const Again& again) {
 }
 
 void Watcher::catch_up(Member& member, const Machine& machine) {
-    heard_ = machine.applied();
+    heard_ = machine.revision();
     const bool compacted = since_ < filter_.history_floor(machine);
     if (compacted) world_.counters().count("watch found its position compacted");
     // Now and then it forgets everything, as one that has just come.
@@ -101,14 +103,22 @@ void Watcher::catch_up(Member& member, const Machine& machine) {
     // Up to this revision the history may lack changes that the filter does not match.
     const statemachine::Revision floor = machine.globals().history_floor;
     if (since_ < floor) world_.counters().count("watch resumed from retained changes");
-    for (const auto& change : machine.history(since_, 1'000'000)) {
-        world_.observer().on_watched(std::max(since_, std::min(floor, change->revision - 1)),
-                                     *change);
-        learn(known_, *change);
-        stand_at(change->revision);
+    Revision complete = std::max(since_, floor);
+    for (const auto& change : machine.history(complete, 1'000'000))
+        world_.observer().on_watched(std::exchange(complete, change->revision), *change);
+    world_.observer().on_watched_all(complete, machine.revision());
+
+    for (bool has_more = true; has_more;) {
+        const auto page = machine.changes_after(since_, filter_.selectors(), {.events = 8});
+        has_more = page.continues_after != 0;
+        const Revision through = has_more ? page.continues_after : machine.revision();
+        world_.observer().on_resumed(filter_, since_, through, page.changes);
+        for (const auto& change : page.changes) {
+            learn(known_, *change);
+            stand_at(change->revision);
+        }
+        stand_at(through);
     }
-    world_.observer().on_watched_all(std::max(since_, floor), machine.applied());
-    stand_at(machine.applied());
 }
 
 // The next piece, when the last one has been taken.
@@ -138,7 +148,7 @@ void Watcher::take_piece(const Machine& machine) {
     world_.counters().count("watch began anew with what is there");
     known_ = anew_->known;
     anew_.reset();
-    stand_at(machine.applied());
+    stand_at(machine.revision());
 }
 
 void Watcher::take(const Change& change) {

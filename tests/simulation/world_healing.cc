@@ -138,7 +138,7 @@ bool World::agrees(const Member& member) const {
     if (!member.is_up()) return false;  // It installs a snapshot.
     const std::uint64_t chosen = observer_.chosen_prefix();
     const auto& machine = member.core().machine();
-    return machine.applied() == chosen && machine.hash() == observer_.hash_at(chosen);
+    return machine.slot().number == chosen && machine.hash() == observer_.hash_at(chosen);
 }
 
 bool World::all_agree() const {

@@ -34,6 +34,7 @@ export class Acquire {
     /** @type {Request | undefined} This is the latest request that waits. */
     #wait;
     #hasCheckedEnclosing = false;
+    #wasQueuedAtOnce = false;
     /** @type {string | undefined} An enclosing block holds this lock, so the acquire must not wait. */
     #nested;
 
@@ -63,7 +64,7 @@ export class Acquire {
 
     // Without a timeout, the first contact has a time limit, so that a wrong address does not look like a queue.
     #firstPatience() {
-        return this.#options.timeout === undefined ? PATIENCE : Infinity;
+        return this.#options.timeout === undefined && !this.#wasQueuedAtOnce ? PATIENCE : Infinity;
     }
 
     // Throws if the acquire would wait for an enclosing block, or for a `gavel lock` whose command is this process.
@@ -90,13 +91,22 @@ export class Acquire {
         return ttl + (lockDelay ?? 0) <= LONGEST_ORPHANED_HOLD;
     }
 
-    // Tries the lock with a request that opens its own session. Returns undefined if the acquire must continue with a
-    // separate session.
+    // Only a rejected try names the holders, which a short timeout and the deadlock checks need. A client that has
+    // had no response yet does not know the other members, so it could not resume the wait. A browser has too few
+    // connections, and the members' CORS rules lack the header.
+    #mayQueueAtOnce() {
+        const {revision, takesTurns, settings} = this.#context.members;
+        return this.#left() > REJECTION_TIME && !this.#nested && !settings.enclosingSessions?.length
+            && revision > 0 && !takesTurns;
+    }
+
+    // Sends an acquire that opens its own session. Returns undefined if the acquire must continue with a separate
+    // session.
     async #inOneRequest() {
         let grant;
         try {
             grant = await openByAcquire(this.#context, this.#options, this.#patience(this.#firstPatience()),
-                                        (terms) => this.#request(terms, '0s'));
+                                        this.#mayQueueAtOnce(), (terms) => this.#request(terms, '0s'));
         } catch (refusal) {
             this.#options.signal?.throwIfAborted();
             if (!(refusal instanceof GavelError)) throw refusal;
@@ -107,7 +117,10 @@ export class Acquire {
             return undefined;
         }
         const {session, token} = grant;
-        return this.#inOwnSession(session, () => this.#take(session, token));
+        if (token !== undefined) return this.#inOwnSession(session, () => this.#take(session, token));
+        this.#refusal = new GavelError('lock-held', 'the lock is held');
+        this.#wasQueuedAtOnce = true;
+        return this.#inOwnSession(session, () => this.#acquireIn(session));
     }
 
     /**

@@ -17,6 +17,8 @@ import {afterUnref, pause, unlessAborted} from './waiting.js';
 const CLEANUP_PATIENCE = 2000;
 // A page gets this long to process the messages that accumulated while it was blocked.
 const CATCHING_UP = 100;
+// An acquire that opens its own session waits this long. Then it needs the session, for keep-alives.
+const QUEUE_FOR = 250;
 // The keeper follows the session itself like a hold. No lock has this name, and no revision reaches this token.
 const OWN_HOLD = {names: [''], token: Infinity};
 
@@ -39,17 +41,21 @@ export async function openSession(context, options, isOfOneLock, patience) {
 }
 
 /**
- * Sends an acquire that opens its own session.
+ * Sends an acquire that opens its own session. There is no token if the session is still in the queue.
  * @param {Context} context @param {SessionOptions} options @param {number} patience
- * @param {(terms: {name: string, ttl: string}) => Request} acquire
- * @returns {Promise<{session: Session, token: number}>}
+ * @param {boolean} queues @param {(terms: {name: string, ttl: string}) => Request} acquire
+ * @returns {Promise<{session: Session, token?: number}>}
  */
-export async function openByAcquire(context, options, patience, acquire) {
+export async function openByAcquire(context, options, patience, queues, acquire) {
     const {name, ttl, limits, start} = await prepare(context, options, true, patience);
-    const request = acquire({name, ttl});
-    const sessionOf = (/** @type {MemberResponse} */ grant) => start(grant.json().session, request);
-    const grant = await context.sequencer.write(request, limits, (late) => sessionOf(late).close());
-    return {session: sessionOf(grant), token: grant.json().token};
+    const request = acquire({name, ttl}), queueFor = Math.min(QUEUE_FOR, limits.limit / 4);
+    if (queues) request.headers['Queue-For'] = duration(queueFor);
+    const sessionOf = (/** @type {MemberResponse} */ answer) => {
+        if (answer.status === 202) request.took = Math.max(request.took - queueFor, 0);
+        return start(answer.json().session, request);
+    };
+    const answer = await context.sequencer.write(request, limits, (late) => sessionOf(late).close());
+    return {session: sessionOf(answer), token: answer.json().token};
 }
 
 /**

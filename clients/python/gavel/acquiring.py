@@ -1,5 +1,6 @@
 """Acquires locks."""
 import contextlib
+import functools
 import math
 import time
 from collections.abc import Awaitable, Callable, Sequence
@@ -53,8 +54,10 @@ class Acquire:
             raise _deadlock('block', self._nested[0])
         if shared := self._options.session:
             return await self._in_shared_session(shared._lease)
-        if self._may_use_one_request() and (lock := await self._in_one_request()):
-            return lock
+        if self._may_use_one_request():
+            with self._joined() if self._may_queue_at_once() else contextlib.nullcontext() as waiter:
+                if lock := await self._in_one_request(waiter):
+                    return lock
         patience = math.inf if self._is_held() else self._first_patience
         while True:
             session = await open_lease(self._context, self._ttl, self._patience(patience), self._stop,
@@ -66,18 +69,32 @@ class Acquire:
     def _may_use_one_request(self) -> bool:
         return self._ttl + self._options.lock_delay <= LONGEST_ORPHANED_HOLD
 
-    async def _in_one_request(self) -> Hold | None:
-        """Tries the lock with a request that opens its own session. Returns None if the acquire must
-        continue with a separate session."""
+    def _may_queue_at_once(self) -> bool:
+        """Only a rejected try names the holders, which a short timeout and the deadlock checks need. A client
+        that has had no response yet does not know the other members, so it could not resume the wait."""
+        return (self._left() > REJECTION_TIME and not self._nested and not self._parents
+                and self._members.revision > 0 and self._context.waiters.get().has_many_free_seats())
+
+    def _joined(self) -> contextlib.AbstractContextManager[Waiter]:
+        return self._context.waiters.get().joined(self._names[0] if self._names else '', self._stop)
+
+    async def _in_one_request(self, waiter: Waiter | None) -> Hold | None:
+        """Sends an acquire that opens its own session, and queues if there is a waiter. Returns None if the
+        acquire must continue with a separate session."""
         try:
             session, token = await open_by_acquire(self._context, self._request(None, '0s'), self._ttl,
-                                                   self._patience(self._first_patience), self._stop)
+                                                   self._patience(self._first_patience), self._stop,
+                                                   queues=waiter is not None)
         except GavelError as refusal:
             self._refusal = refusal
             if refusal.code not in ('lock-held', 'stale-token'):
                 raise
         else:
-            return await self._in_own_session(session, lambda own: self._take(own, token))
+            if token is not None:
+                return await self._in_own_session(session, functools.partial(self._take, token=token))
+            assert waiter
+            self._refusal, self._first_patience = GavelError('lock-held', 'the lock is held'), math.inf
+            return await self._in_own_session(session, functools.partial(self._acquire_as, waiter))
         await self._refuse_to_wait_for_parent()
         if self._is_held() and self._left() <= 0:
             raise await self._failure()
@@ -112,7 +129,7 @@ class Acquire:
 
     async def _acquire_in(self, session: Lease) -> Hold | None:
         """Returns None if the session is closed, has expired or can no longer be used."""
-        with self._context.waiters.get().joined(self._names[0] if self._names else '', self._stop) as waiter:
+        with self._joined() as waiter:
             return await self._acquire_as(waiter, session)
 
     async def _acquire_as(self, waiter: Waiter, session: Lease) -> Hold | None:

@@ -29,6 +29,8 @@ LONGEST_INTERVAL = 5.0
 # A block has this long to unwind if its lock may already have passed on.
 UNWIND = 1.0
 TIDY_PATIENCE = 2.0
+# An acquire that opens its own session waits this long. Then it needs the session, for keep-alives.
+QUEUE_FOR = 0.25
 
 
 class HeldLock(Protocol):
@@ -339,18 +341,24 @@ async def open_lease(context: Context, ttl: float, patience: float, stop: Stop, 
 
 
 async def open_by_acquire(context: Context, request: Request, ttl: float, patience: float,
-                          stop: Stop) -> tuple[Lease, int]:
-    """Sends an acquire that opens its own session. Returns that session and the token."""
+                          stop: Stop, queues: bool) -> tuple[Lease, int | None]:
+    """Sends an acquire that opens its own session. Returns that session, and the token unless the session is
+    still in the queue."""
     began = Stamp(context.clock)  # A retry gets the session of the first attempt.
+    limit = _opening_limit(context, ttl, patience)
+    queue_for = min(QUEUE_FOR, limit / 4)
+    if queues:
+        request.headers['Queue-For'] = duration(queue_for)
 
-    def lease_of(grant: Answer) -> Lease:
-        return Lease(context, grant.json()['session'], ttl, True, began, request.took)
+    def lease_of(answer: Answer) -> Lease:
+        round_trip = max(request.took - queue_for, 0) if answer.status == 202 else request.took
+        return Lease(context, answer.json()['session'], ttl, True, began, round_trip)
 
-    grant = await context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop,
-                                          undo=lambda late: lease_of(late).close())
-    lease, token = lease_of(grant), int(grant.json()['token'])
+    answer = await context.sequencer.write(request, patience, limit, stop,
+                                           undo=lambda late: lease_of(late).close())
+    lease = lease_of(answer)
     await lease.start(request.member)
-    return lease, token
+    return lease, None if answer.status == 202 else int(answer.json()['token'])
 
 
 def _attempt_limit(ttl: float) -> float:

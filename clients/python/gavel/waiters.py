@@ -105,6 +105,10 @@ class Waiters:
                 del self._queues[name]
             self._assign(queue)
 
+    def has_many_free_seats(self) -> bool:
+        """A waiter's first request uses a slot of the short requests, and may take at most half of them."""
+        return not is_on_loop() or len(self._seated) < self._seats // 4
+
     def record_grant(self, name: str, waiter: Waiter) -> None:
         """A grant to a waiter without a seat shows that the cluster has another order, which happens when
         requests are lost. The waiters that followed it are then the likeliest to be next."""

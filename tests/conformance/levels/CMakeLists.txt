@@ -2,7 +2,7 @@
 add_executable(gavel-play play.cc)
 add_executable(gavel-draw)
 gavel_sources(gavel-draw draw/main.cc draw/drawn.cc draw/written.cc draw/deduplication.cc
-  draw/long_names.cc draw/tenants.cc
+  draw/change_log.cc draw/long_names.cc draw/tenants.cc
   ../../unit/statemachine/chance.cc ../../unit/statemachine/chance_access.cc)
 foreach(program gavel-play gavel-draw)
   target_link_libraries(${program} PRIVATE gavel-proto)

@@ -31,6 +31,15 @@ constexpr std::size_t count_tables() {
            (requires { &Of::issuers; } ? 1 : 0);
 }
 
+// The sources of older levels do not distinguish slots from revisions.
+auto next_slot_of(const auto& machine) {
+    if constexpr (requires { machine.slot(); }) {
+        return machine.slot().next();
+    } else {
+        return machine.applied() + 1;
+    }
+}
+
 class Player {
 public:
     void play(const std::string& line) {
@@ -46,11 +55,12 @@ public:
         };
         if (verb == "access-limits") return for_each_access_limit(print_limit);
         if (verb == "sequence-limits") return for_each_sequence_limit(print_limit);
+        if (verb == "log-limits") return for_each_log_limit(print_limit);
         if (!machine_) throw std::invalid_argument("no state is founded");
         if (verb == "entry") {
             execute(boost::algorithm::unhex(line.substr(verb.size() + 1)));
         } else if (verb == "noop") {
-            machine_->apply_noop(machine_->applied() + 1);
+            machine_->apply_noop(next_slot_of(*machine_));
         } else if (verb == "restart") {
             restart();
         } else {
@@ -77,6 +87,7 @@ private:
         for_each_limit(set);
         for_each_access_limit(set);
         for_each_sequence_limit(set);
+        for_each_log_limit(set);
         if (!is_set) throw std::invalid_argument("cannot set the limit " + wanted);
     }
 
@@ -99,7 +110,7 @@ private:
         if (const std::string again = proto::encode(*entry); again != bytes) {
             std::cout << " written " << word_of(again) << '\n';
         }
-        const Applied applied = machine_->apply(machine_->applied() + 1, *entry);
+        const Applied applied = machine_->apply(next_slot_of(*machine_), *entry);
         machine_->check_invariants();
         // An outcome can be encoded only as part of a request record.
         const RowValue answer = std::make_shared<const statemachine::RequestRecord>(

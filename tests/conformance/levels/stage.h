@@ -60,8 +60,9 @@ inline constexpr auto timed_limits =
          {"idempotency_least_ms", &Limits::idempotency_least_ms}});
 inline constexpr std::size_t access_limits = 4;
 inline constexpr std::size_t sequence_limits = 8;
+inline constexpr std::size_t log_limits = 1;
 static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits +
-                                     sequence_limits),
+                                     sequence_limits + log_limits),
               "a new limit needs its name here");
 
 template <class Visit>
@@ -94,6 +95,12 @@ void for_each_sequence_limit(Visit visit) {
         visit("operator_reserve", &Of::operator_reserve);
         visit("issuers", &Of::issuers);
     }
+}
+
+// Visits the limits of level 9.
+template <class Visit, class Of = Limits>
+void for_each_log_limit(Visit visit) {
+    if constexpr (requires { &Of::segment_bytes; }) visit("segment_bytes", &Of::segment_bytes);
 }
 
 // Returns whether a command, or a part of one, has a name that only level 8 allows.

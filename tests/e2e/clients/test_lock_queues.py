@@ -89,8 +89,10 @@ def test_5_an_acquire_that_is_cancelled_at_any_request_leaves_nothing(setup: Set
         blocker = setup.ask('PUT', '/v1/locks/deploy?ttl=5m')['session'] if is_held else None
         seen: list[bytes] = []
 
-        def choose(request: bytes) -> Fault:
+        def choose(request: bytes) -> Fault | Rejection:
             seen.append(request)
+            if len(seen) == 1 < cancelled_at:  # This is the response of a member that does not queue a try.
+                return Rejection(409, 'lock-held')
             return Fault.HANG if len(seen) == cancelled_at else Fault.NONE
 
         driver.faults.choose = choose

@@ -30,7 +30,9 @@ NO_NAMES = {'fence', 'revision', 'url'}
 
 DATA = ['config', 'history?key=web/port', 'locks', 'sessions', 'schemas', 'quotas']
 ACCESS = ['access/policies', 'access/identities', 'access/tokens', 'access/issuers']
-VOLATILE = {'revision', 'version', 'remaining', 'expires_in', 'held_for', 'usage', 'used_at', 'request_id'}
+# A new leader serves reads before its start is applied, so `leader_start` follows a transfer late.
+VOLATILE = {'revision', 'version', 'remaining', 'expires_in', 'held_for', 'usage', 'used_at', 'request_id',
+            'leader_start'}
 MEMBER_FIELDS = 'member_id', 'name', 'role', 'peer_address'
 
 
@@ -79,8 +81,10 @@ class Scene:
             self._state['members'] = self._members()
         return self._state
 
-    def has_changed(self) -> bool:
-        return self.state() != self._expected
+    def changes(self) -> list[str]:
+        """Describes how the state differs from that after the last reset."""
+        return [f'{each} was {self._expected[each]} and is {value}'
+                for each, value in self.state().items() if value != self._expected[each]]
 
     def reset(self) -> None:
         state = self.state()

@@ -201,8 +201,8 @@ def test_each_command_refuses_a_wrong_name_and_changes_nothing(run: Run, scene: 
             # A user of the CLI knows nothing of paths and methods.
             if not ran.returncode or not ran.stderr or re.search('unknown path|method', ran.stderr):
                 faults.append(f'{use.title}, {kind}: {ran.returncode} {ran.stdout[:80]!r} {ran.stderr}')
-        if scene.has_changed():
-            faults.append(f'{use.title}: a wrong name changed the state')
+        if changes := scene.changes():
+            faults.append(f'{use.title}: a wrong name changed the state: {changes}')
             scene.reset()
         # This shows that only the name was wrong.
         if command.name not in NOT_RUN and (ran := gavel(scene, use.spelt(scene))).returncode:
@@ -240,8 +240,8 @@ def test_each_dry_run_changes_nothing_and_has_the_verdict_of_the_real_run(run: R
     for use, spell in [*cases, *((Use('', line.split(), -1), str) for line in REFUSED_DRY_RUNS)]:
         words = use.spelt(scene, spell)
         dry = gavel(scene, [*words, '--dry-run'])
-        if scene.has_changed():
-            faults.append(f'{shlex.join(words)}: the dry run changed the state')
+        if changes := scene.changes():
+            faults.append(f'{shlex.join(words)}: the dry run changed the state: {changes}')
         real = gavel(scene, words)
         # A use with the right name must succeed, and a listed refusal must be no usage error.
         is_exercised = (spell is not str or not real.returncode) if use.title else real.returncode > 2

@@ -16,7 +16,8 @@ OTHER_TEXTS = {'cursor', 'reason', 'author', 'wait', 'ttl', 'leave_after', 'sinc
                'heartbeat', 'lock_delay', 'session_name', 'content_type', 'encoding', 'client_address',
                'peer_address', 'incarnation', 'note', 'grace', 'jwt', 'audience', 'token_ttl', 'certificates',
                'file', 'openSession name', 'setIssuer issuer', 'Gavel-Author', 'Gavel-Reason', 'Gavel-Levels',
-               'Idempotency-Key', 'If-Match', 'If-None-Match', 'Prefer', 'Keep-Type', 'keys_url', 'keys_ca'}
+               'Idempotency-Key', 'If-Match', 'If-None-Match', 'Prefer', 'Keep-Type', 'keys_url', 'keys_ca',
+               'Queue-For'}
 
 # These are values for parameters: of one operation, of those under a path, or of all.
 SAMPLES = {
@@ -218,8 +219,8 @@ def test_each_route_refuses_a_wrong_name_and_changes_nothing(run: Run) -> None:
             for kind, spell in ACCEPTED.refused_by(title).items():
                 if verdict_of(scene, operation.request(scene, term, spell)) == 'ok':
                     faults.append(f'{title}, {kind}: accepted')
-            if scene.has_changed():
-                faults.append(f'{title}: a wrong name changed the state')
+            if changes := scene.changes():
+                faults.append(f'{title}: a wrong name changed the state: {changes}')
                 scene.reset()
             # This shows that only the name was wrong.
             if (verdict := verdict_of(scene, operation.request(scene, term))) != 'ok':
@@ -240,8 +241,8 @@ def test_each_dry_run_changes_nothing_and_has_the_verdict_of_the_real_run(run: R
             for case in cases:
                 request = operation.request(scene, *case)
                 dry = verdict_of(scene, request, '&dry_run=true')
-                if scene.has_changed():
-                    faults.append(f'{request}: the dry run changed the state')
+                if changes := scene.changes():
+                    faults.append(f'{request}: the dry run changed the state: {changes}')
                 verdicts.add(real := verdict_of(scene, request))
                 if dry != real:
                     faults.append(f'{request}: dry {dry}, real {real}')

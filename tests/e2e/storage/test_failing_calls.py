@@ -180,7 +180,7 @@ def test_a_voter_whose_log_stalls_does_not_count_as_alive(run: Run) -> None:
 
 
 def test_a_voter_that_waits_for_its_state_to_be_written_does_not_count_as_alive(run: Run) -> None:
-    expect_a_stall_to_count(run, 'sync:root%data%state', 80)
+    expect_a_stall_to_count(run, 'sync:root%data%state', 160)
 
 
 def test_a_large_commit_is_written_in_slices_and_a_failed_one_stops_the_member(run: Run) -> None:

@@ -1,4 +1,5 @@
 """Size limits that are too small for the load slow a member down, but never stop it."""
+import json
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
@@ -55,12 +56,17 @@ def test_a_history_that_fills_the_map_does_not_block_locks(run: Run) -> None:
     with Cluster(run, 1, ['--state-map-size=16MiB']) as cluster:
         member, = cluster.members
         cluster.start()
-        for _ in range(20):
-            cluster.write('hot', MIB)
+        names = [str(each).ljust(400, 'n') for each in range(64)]
+        locks = json.dumps({'ttl': '1m', 'locks': [{'name': name} for name in names]})
 
-        assert member.ask('DELETE', '/v1/config/hot').ok
+        def is_full_after_more_events() -> bool:
+            for _ in range(20):
+                session = member.ask('POST', '/v1/locks', locks.encode()).json()['session']
+                member.ask('DELETE', f'/v1/sessions/{session}')
+            return member.metric('gavel_state_bytes') > 8 * MIB
 
-        assert member.metric('gavel_state_bytes') > 8 * MIB
+        await_that('the events fill the state', is_full_after_more_events)
+
         await_that('a lock is granted', lambda: member.ask('PUT', '/v1/locks/deploy?ttl=60s').ok)
 
 

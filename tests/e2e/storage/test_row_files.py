@@ -47,11 +47,11 @@ def test_no_write_is_lost_whichever_call_of_a_commit_or_compaction_fails(run: Ru
             member, = cluster.members
             cluster.start()
             member.seam.arm(call, how, ':root%data%state')
-            for number in range(13):
+            for number in range(17):
                 if member.runs():
                     cluster.put(f'k{number % 3}', MIB // 2 if number == 1 else 16)
                     commit(member)
-            await_that('files are merged', lambda: not member.runs() or len(member.row_files()) < 13)
+            await_that('files are merged', lambda: not member.runs() or len(member.row_files()) < 17)
             return expect_recovery(cluster, member, how)
 
     fail_each_call(run, scenario, 3)

@@ -7,7 +7,7 @@ from support.cluster import Cluster
 from support.member import FOR_MANY_LARGE_VALUES, MIB, Member
 from support.run import Run
 
-SHARE = 80 * MIB  # The watch history takes 32 MiB of it.
+SHARE = 80 * MIB
 OPTIONS = ['--state-map-size=160MiB', *FOR_MANY_LARGE_VALUES]
 
 
@@ -22,7 +22,7 @@ def test_a_burst_of_locks_below_the_share_is_granted_and_keeps_key_history(run: 
         cluster.start()
         for _ in range(50):
             cluster.write('edited')
-        for number in range(44):
+        for number in range(68):
             cluster.write(f'large/{number}', MIB)
 
         with ThreadPoolExecutor(16) as pool:

@@ -49,7 +49,7 @@ void ScriptedCluster::run_for(std::uint64_t duration_ms) {
                 member.core->on_overload(member.seen->log_is_overloaded);
             }
             if (!member.has_unsynced) {
-                member.core->on_state_durable(member.core->machine().applied());
+                member.core->on_state_durable(member.core->machine().slot());
             }
         }
         settle();

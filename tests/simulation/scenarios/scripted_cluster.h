@@ -76,7 +76,7 @@ public:
     // -----------------------------------------------------------------------
 
     bool leads(Id id) { return core(id).status().role == "leader"; }
-    statemachine::Revision applied(Id id) { return core(id).machine().applied(); }
+    statemachine::Revision applied(Id id) { return core(id).machine().revision(); }
 
     // Returns the member's response, or nothing if none arrives until shortly after the timeout.
     std::optional<core::SubmitResult> submit(Id id, statemachine::Command command,

@@ -85,6 +85,14 @@ def etcd(folder: Path, program: Path | None = None) -> Iterator[int]:
         yield port
 
 
+def zookeeper_serves(port: int) -> bool:
+    """Its port opens before it serves, and a client that connects then may get no response."""
+    with contextlib.suppress(OSError), socket.create_connection(('127.0.0.1', port), 2) as probe:
+        probe.sendall(b'srvr')
+        return b'Mode: standalone' in b''.join(iter(lambda: probe.recv(4096), b''))
+    return False
+
+
 @contextlib.contextmanager
 def zookeeper(folder: Path) -> Iterator[int]:
     port, = free_ports(1)
@@ -93,5 +101,5 @@ def zookeeper(folder: Path) -> Iterator[int]:
         'admin.enableServer=false\n')
     command = ['java', '-Xmx256m', '-cp', '/usr/share/java/zookeeper.jar',
                'org.apache.zookeeper.server.ZooKeeperServerMain', f'{folder}/zoo.cfg']
-    with serving(command, folder / 'zookeeper.log', lambda: is_listened_on(port)):
+    with serving(command, folder / 'zookeeper.log', lambda: zookeeper_serves(port)):
         yield port

@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from e2e.storage.helpers import commit
+from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
 from support.namespaces import LOOPBACK
@@ -40,12 +42,15 @@ def test_an_unfinished_compaction_in_place_opens_whole_and_is_replaced(run: Run)
 
         cluster.start()
         expect_values(member)
-        for _ in range(1000):
-            if not part.exists():
-                break
-            cluster.write('hot', MIB // 4)
 
-        assert not part.exists()
+        def is_replaced() -> bool:
+            cluster.write('hot', MIB)
+            assert member.ask('DELETE', '/v1/history?key=hot').ok  # This makes the older value obsolete.
+            commit(member)
+            return not part.exists()
+
+        await_that('a compaction has replaced the part file', is_replaced)
+
         member.stop(signal.SIGKILL)
         cluster.start()
         expect_values(member)

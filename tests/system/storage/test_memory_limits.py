@@ -186,9 +186,11 @@ def test_the_queue_for_a_stalled_follower_fits_the_memory_of_the_leader(run: Run
             cluster.expect_healthy()
             follower.send(signal.SIGSTOP)
             try:
-                for number in range(24):
+                for number in range(64):  # The kernel's buffers can take 36 MiB.
                     assert cluster.put(f'key/{number % 4}', MIB, leader).ok
-                return leader.metric('gavel_peer_messages_dropped_total') > 0
+                    if leader.metric('gavel_peer_messages_dropped_total') > 0:
+                        return True
+                return False
             finally:
                 follower.send(signal.SIGCONT)
 
@@ -311,10 +313,13 @@ def test_a_member_under_a_resource_limit_rejects_growth_and_restarts(run: Run) -
             cluster.start()
             cluster.write('whole')
             fill(cluster)
+            share = cluster.members[0].metric('gavel_state_memory_bytes_max')
 
             cluster.stop(signal.SIGKILL)
             cluster.start()
 
+            # Each thread that the first measurement misses adds 2.6 MiB.
+            assert abs(cluster.members[0].metric('gavel_state_memory_bytes_max') - share) < 2 * MIB
             cluster.expect_healthy()
             assert is_still_full(cluster)
             delete(cluster, 'large')

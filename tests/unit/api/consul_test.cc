@@ -50,6 +50,19 @@ TEST_F(ConsulApi, ReturnsTheSameIndexWhenAWaitTimesOut) {
     }
 }
 
+TEST_F(ConsulApi, WakesAQueryOfTheCatalogWhenRevisionsAreAheadOfSlots) {
+    gateway.extend_batch(1'000);
+    change_access(statemachine::EnableAccess{});
+    const Headers admin{enrol("admin", {.is_operator = true})};
+    const std::string index = get("/v1/catalog/nodes", admin)->field("X-Consul-Index");
+
+    gateway.run(statemachine::ChangeMembers{1, {statemachine::AddMember{"new", "127.0.0.1:9"}}});
+
+    const auto call = get("/v1/catalog/nodes?wait=10s&index=" + index, admin);
+    ASSERT_TRUE(call->answer);
+    EXPECT_GT(std::stoull(call->field("X-Consul-Index")), std::stoull(index));
+}
+
 TEST_F(ConsulApi, BlocksAQueryWhoseIndexIsAhead) {
     put("/v1/kv/a");
     const auto call = get("/v1/kv/a?wait=1s&index=18446744073709551615");

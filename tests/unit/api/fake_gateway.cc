@@ -86,7 +86,9 @@ void FakeGateway::submit(core::Submission submission,
     if (hold_submits) return held_.push_back(std::move(done));
     auto applied = execute(entry);
     lags = false;
-    if (const auto* queued = std::get_if<statemachine::LockQueued>(&applied.outcome)) {
+    // With Queue-For, the time passes at once.
+    const auto* queued = std::get_if<statemachine::LockQueued>(&applied.outcome);
+    if (queued != nullptr && submissions.back().queue_for.count() == 0) {
         const auto& command = submissions.back().command;
         const bool opened = queued->session != 0;
         const auto place = [&](const std::string& name, statemachine::SessionId asked_for) {
@@ -99,8 +101,8 @@ void FakeGateway::submit(core::Submission submission,
                                     : place(several->locks.front().name, several->session)];
         // As in the core: who asked before for that session is told that it waits no more.
         if (waiter.done) {
-            waiter.done(core::Executed{machine_.applied(), false, statemachine::LockHeld{},
-                                       machine_.applied()});
+            waiter.done(core::Executed{machine_.revision(), false, statemachine::LockHeld{},
+                                       machine_.revision()});
         }
         waiter = {std::move(done), opened};
         return;
@@ -115,7 +117,7 @@ void FakeGateway::read(core::ReadOptions options, core::Query query) {
     reads.push_back(options);
     if (failure) return query(nullptr, failure);
     if (!options.stale) lags = false;
-    if (options.min_revision > machine_.applied()) {
+    if (options.min_revision > machine_.revision()) {
         return query(nullptr, core::Failure{core::Failure::Kind::timed_out});
     }
     query(&machine_, std::nullopt);
@@ -173,8 +175,8 @@ void FakeGateway::raise_level() {
 void FakeGateway::status(std::function<void(core::Status)> done) {
     const std::lock_guard lock(mutex_);
     core::Status status = status_;
-    status.applied = machine_.applied();
-    status.chosen = machine_.applied();
+    status.applied = machine_.revision();
+    status.chosen = machine_.revision();
     status.epochs = machine_.globals().epochs;
     status.epoch = status.epochs.front().number;
     status.format_level = machine_.globals().level;
@@ -198,10 +200,10 @@ void FakeGateway::status(std::function<void(core::Status)> done) {
     done(std::move(status));
 }
 
-void FakeGateway::backup(statemachine::Revision least, std::chrono::milliseconds,
+void FakeGateway::backup(Slot least, std::chrono::milliseconds,
                          std::function<void(core::BackupResult)> done) {
     const std::lock_guard lock(mutex_);
-    backups_asked.push_back(least);
+    backups_asked.push_back(least.number);
     if (failure) return done(*failure);
     done(std::make_shared<FakeBackup>(*this));
 }
@@ -218,7 +220,7 @@ std::shared_ptr<void> FakeGateway::subscribe(std::function<void(Changes)> sink) 
 
 std::uint64_t FakeGateway::applied() const {
     const std::lock_guard lock(mutex_);
-    return machine_.applied();
+    return machine_.revision();
 }
 
 core::Gateway::Schemas FakeGateway::schemas() const {
@@ -244,7 +246,12 @@ statemachine::Revision FakeGateway::put(const std::string& key, const std::strin
 
 void FakeGateway::skip_slots(std::size_t count) {
     const std::lock_guard lock(mutex_);
-    while (count-- > 0) machine_.apply_noop(machine_.applied() + 1);
+    while (count-- > 0) machine_.apply_noop(machine_.slot().next());
+}
+
+void FakeGateway::extend_batch(std::size_t commands) {
+    const std::lock_guard lock(mutex_);
+    while (commands-- > 0) machine_.apply_noop(machine_.slot());
 }
 
 void FakeGateway::skip() {
@@ -266,14 +273,13 @@ void FakeGateway::answer_held(const core::SubmitResult& result) {
 void FakeGateway::end_waits(const statemachine::LockHeld& held) {
     const std::lock_guard lock(mutex_);
     for (auto& [who, waiter] : std::exchange(waiting_, {})) {
-        waiter.done(core::Executed{machine_.applied(), false, held, machine_.applied()});
+        waiter.done(core::Executed{machine_.revision(), false, held, machine_.revision()});
     }
 }
 
 statemachine::Applied FakeGateway::execute(const Entry& entry) {
-    const auto slot = machine_.applied() + 1;
     const auto access_state = machine_.access();
-    auto applied = machine_.apply(slot, entry);
+    auto applied = machine_.apply(machine_.slot().next(), entry);
     if (machine_.access() != access_state) {
         {
             const std::lock_guard lock(access_mutex_);
@@ -283,13 +289,13 @@ statemachine::Applied FakeGateway::execute(const Entry& entry) {
     }
     level_ = machine_.globals().level;
     if (on_applied) on_applied(entry, applied);
-    if (applied.revision == 0) applied.revision = slot;
+    if (applied.revision == 0) applied.revision = machine_.revision();
     while (fills && machine_.globals().epochs.size() > 1) {
-        machine_.apply_noop(machine_.applied() + 1);
+        machine_.apply_noop(machine_.slot().next());
     }
     if (applied.events.empty()) return applied;
     auto change = std::make_shared<statemachine::Change>();
-    change->revision = slot;
+    change->revision = applied.events.front().revision;
     change->at = now;
     change->events = applied.events;
     grant(applied.events);
@@ -312,7 +318,7 @@ void FakeGateway::grant(const std::vector<statemachine::Event>& events) {
         const auto opened = waiter.opened_session ? change->session : 0;
         waiter.done(core::Executed{event.revision, false,
                                    statemachine::LockGranted{change->token, now, true, opened},
-                                   machine_.applied()});
+                                   machine_.revision()});
     }
 }
 

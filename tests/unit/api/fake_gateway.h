@@ -43,7 +43,7 @@ public:
                    std::function<void(core::HandOverResult)> done) override;
     void begin_upgrade() override;
     void status(std::function<void(core::Status)> done) override;
-    void backup(statemachine::Revision least, std::chrono::milliseconds,
+    void backup(Slot least, std::chrono::milliseconds,
                 std::function<void(core::BackupResult)> done) override;
     std::shared_ptr<void> subscribe(std::function<void(Changes)> sink) override;
     std::uint64_t applied() const override;
@@ -62,6 +62,7 @@ public:
     statemachine::Revision put(const std::string& key, const std::string& value,
                                const std::string& type = "text/plain");
     void skip_slots(std::size_t count);
+    void extend_batch(std::size_t commands);  // Revisions then run ahead of slots.
     // As when this member goes on from the state of another.
     void skip();
     statemachine::SessionId open_session(const std::string& name = "");

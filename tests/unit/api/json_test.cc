@@ -26,6 +26,22 @@ TEST(JsonWriter, SeparatesAndEscapes) {
     EXPECT_EQ(nlohmann::json::parse(text)["a"], "q\"\\\n\x01\x7f\xC3\xA9");
 }
 
+// Strings are scanned in blocks, so each byte is tried at each place of a block.
+TEST(Json, TreatsEachAsciiByteAlikeAtEachPlaceOfAString) {
+    for (int byte = 0; byte < 0x80; ++byte) {
+        for (std::size_t at = 0; at < 35; ++at) {
+            std::string text(35, 'x');
+            text[at] = static_cast<char>(byte);
+            const std::string written = JsonWriter().open('{').text("a", text).close('}').take();
+            ASSERT_EQ(nlohmann::json::parse(written)["a"], text);
+            ASSERT_FALSE(written.contains('\x7F'));
+            ASSERT_EQ(parse_json_object(written).value().front().text, text);
+            const std::string quoted = '"' + text + '"';
+            ASSERT_EQ(is_json(quoted), nlohmann::json::accept(quoted)) << byte << " at " << at;
+        }
+    }
+}
+
 TEST(JsonObject, GivesItsFields) {
     const auto fields = parse_json_object(
         " {\"s\" : \"a\\u00e9\\ud83d\\ude00\\n\" ,\"n\":-1.5e+3,\"o\":{\"x\":[1, {}]},\"b\":true,"
@@ -104,9 +120,11 @@ TEST(JsonValue, IsRefusedWithTheLineAndColumnOrTheLimit) {
     const auto why = [](const std::string& text) { return check_json(text).value_or(Unfit{}).why; };
     EXPECT_EQ(why("{\n \"ä\": 1,}"), "is not valid JSON at line 2, column 9");
     EXPECT_EQ(why("[\n\"\xff\"]"), "is not valid JSON at line 2, column 2: the text is not UTF-8");
-    EXPECT_EQ(why("\xEF\xBB\xBF{}"), "is not valid JSON at line 1, column 1: remove the byte-order mark");
+    EXPECT_EQ(why("\xEF\xBB\xBF{}"),
+              "is not valid JSON at line 1, column 1: remove the byte-order mark");
     EXPECT_EQ(why(std::string(512, '[') + std::string(512, ']')), "");
-    EXPECT_EQ(why(std::string(513, '[') + std::string(513, ']')), "is nested too deeply: the limit is 512 levels");
+    EXPECT_EQ(why(std::string(513, '[') + std::string(513, ']')),
+              "is nested too deeply: the limit is 512 levels");
 }
 
 TEST(JsonObject, ReportsValidJsonOfAnotherTypeAsSuch) {

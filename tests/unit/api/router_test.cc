@@ -388,6 +388,13 @@ void see_several_locks(Rounds& rounds) {
     rounds.see(desk, Method::post, "/v1/locks", other, {{"content-encoding", "gzip"}});
     rounds.see_failures(desk, Method::post, "/v1/locks", other);
     rounds.see_keys(Method::post, "/v1/locks", other);
+    Desk contended;
+    contended.gateway.raise_level();
+    contended.put("/v1/locks/a?ttl=10s");
+    const Desk::Headers queue{{"queue-for", "250ms"}};
+    rounds.see(contended, Method::put, "/v1/locks/a?ttl=10s", "", queue);
+    rounds.see(contended, Method::post, "/v1/locks", R"({"ttl":"5s","locks":[{"name":"a"}]})",
+               queue);
     rounds.see(desk, Method::put, "/v1/quotas", R"({"sessions":0})");
     rounds.see(desk, Method::post, "/v1/locks", R"({"ttl":"5s","locks":[{"name":"c"}]})");
 }
@@ -690,7 +697,8 @@ void see_access(Rounds& rounds) {
         rounds.see(used, M::put, "/v1/access/identities/x", R"({"policies":["x"]})");
         rounds.see(used, M::get, "/v1/access/can?identity=x&realm=locks&verb=read");
     }
-    Desk full({}, {.idempotency_keys = 1, .policies = 2, .identities = 1, .issuers = 0}, {testing::a_member(1)});
+    Desk full({}, {.idempotency_keys = 1, .policies = 2, .identities = 1, .issuers = 0},
+              {testing::a_member(1)});
     full.transport.is_socket_operator = true;
     // From level 8 on, a full table of keys no longer stops this request.
     full.gateway.run(statemachine::RaiseLevel{statemachine::files_level, 1});
@@ -732,7 +740,8 @@ void see_tokens_and_limits(Rounds& rounds) {
     using M = Method;
     Desk desk({}, {}, {testing::a_member(1)});
     desk.change_access(statemachine::EnableAccess{});
-    const auto admin = desk.enrol("admin", {.is_operator = true}, {.idempotency_keys = 1, .tokens = 1});
+    const auto admin =
+        desk.enrol("admin", {.is_operator = true}, {.idempotency_keys = 1, .tokens = 1});
     desk.put("/v1/access/issuers/ci", testing::issuer_body("admin"), {admin});
     rounds.see(desk, M::post, "/v1/access/sign-in", testing::sign_in_body("job"));
     rounds.see(desk, M::post, "/v1/access/sign-in", R"({"jwt":"a.b.c"})");
@@ -786,6 +795,7 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
                                                          {"Gavel-Author", "\x01"},
                                                          {"Gavel-Reason", "\xff"},
                                                          {"Keep-Type", "x"},
+                                                         {"Queue-For", "x"},
                                                          {"Gavel-Levels", "x"},
                                                          {"Last-Event-ID", "x"}};
     for (const auto& route : routes()) {

@@ -19,7 +19,7 @@ using ::testing::HasSubstr;
 TEST(HistoryPiece, EndsWithTheRevisionThatReachesItsBytes) {
     statemachine::Machine state{{}, 8, {{.id = 1}}};
     const statemachine::PutKey put{.key = "k", .value = Bytes(std::string(100'000, 'v'))};
-    for (int i = 0; i < 20; ++i) state.apply(state.applied() + 1, {.command = put});
+    for (int i = 0; i < 20; ++i) state.apply(state.slot().next(), {.command = put});
 
     const auto piece = HistoryPiece::read(state, {.prefixes = {""}}, 2, 250'000);
 
@@ -34,11 +34,11 @@ TEST(HistoryPiece, EndsWithTheRevisionThatReachesItsEvents) {
     statemachine::Transact many;
     for (int i = 0; i < 128; ++i)
         many.then.emplace_back(statemachine::PutOperation{.key = std::to_string(i)});
-    for (int i = 0; i < 100; ++i) state.apply(state.applied() + 1, {.command = many});
+    for (int i = 0; i < 100; ++i) state.apply(state.slot().next(), {.command = many});
 
     const auto piece = HistoryPiece::read(state, {.prefixes = {""}}, 0, SIZE_MAX);
 
-    EXPECT_EQ(piece.through, 16U);
+    EXPECT_EQ(piece.through, 8U);
     EXPECT_FALSE(piece.is_last);
 }
 

@@ -15,8 +15,10 @@ namespace {
 using testing::Desk;
 using ::testing::HasSubstr;
 
-constexpr statemachine::Limits short_histories{
-    .history_changes = 4, .versions_per_key = 2, .retained_history_bytes = 8'000};
+constexpr statemachine::Limits short_histories{.history_changes = 4,
+                                               .versions_per_key = 2,
+                                               .retained_history_bytes = 8'000,
+                                               .segment_bytes = 200};
 
 void rewrite_often(Desk& desk, const std::string& key) {
     for (int i = 0; i < 100; ++i) desk.gateway.put(key, std::to_string(i));

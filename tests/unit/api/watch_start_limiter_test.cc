@@ -1,4 +1,4 @@
-#include "api/watch/resumption.h"
+#include "api/watch/start_limiter.h"
 
 #include <gtest/gtest.h>
 

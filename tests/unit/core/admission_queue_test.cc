@@ -182,8 +182,10 @@ std::vector<std::size_t> keys_by_turn(const Core::Limits& limits) {
 
 TEST(CoreTurn, DefersChosenCommandsWhenItsBudgetIsSpent) {
     EXPECT_THAT(keys_by_turn({}), ElementsAre(5));
-    EXPECT_THAT(keys_by_turn({.turn_cost = 1}), ElementsAre(1, 2, 3, 4, 5));
-    EXPECT_THAT(keys_by_turn({.turn_cost = 1, .unexecuted = 2}), ElementsAre(3, 4, 5));
+    EXPECT_THAT(keys_by_turn({.batch = 1, .turn_cost = 1}), ElementsAre(1, 2, 3, 4, 5));
+    EXPECT_THAT(keys_by_turn({.batch = 1, .turn_cost = 1, .unexecuted = 2}), ElementsAre(3, 4, 5));
+    EXPECT_THAT(keys_by_turn({.batch = 2, .turn_cost = 1}), ElementsAre(2, 4, 5));
+    EXPECT_THAT(keys_by_turn({.batch = 2, .turn_cost = 1, .unexecuted = 2}), ElementsAre(4, 5));
 }
 
 TEST(CoreTurn, ExecutesInOneBatchAtItsEnd) {
@@ -251,7 +253,7 @@ TEST(Cost, CountsTheStateThatAShortCommandTouches) {
     };
     for (int i = 0; i < 20; ++i) cluster.submit(1, put("many/" + std::to_string(i), "v"));
     cluster.submit(1, put("few/large", std::string(10'000, 'v')));
-    const auto then = state.applied();
+    const auto then = state.revision();
     EXPECT_FALSE(
         is_expensive(statemachine::Transact{.then = {statemachine::GetOperation{"few/large"}}}));
     cluster.submit(1, put("few/large", "no longer"));

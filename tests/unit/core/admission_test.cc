@@ -20,7 +20,7 @@ protected:
         return {.hello = hello(member, 10U + member)};
     }
 
-    Globals globals{.applied = 9,
+    Globals globals{.slot = {9},
                     .epochs = {{.number = 2, .first_slot = 5, .members = {{.id = 1}, {.id = 2}}}},
                     .next_member = 4,
                     .removed = {{.id = 3, .name = "c", .first_slot = 5}}};
@@ -85,7 +85,7 @@ TEST_F(Admission, BelievesAFarewellOfAMemberThatIsKnownAlone) {
 }
 
 TEST_F(Admission, LetsAFounderVoteOnceItHasMetAll) {
-    globals.applied = 0;
+    globals.slot.number = 0;
     EXPECT_FALSE(founder_may_vote(1, globals, others));
     admit(hello(2, 12), globals, false, others);
     EXPECT_FALSE(founder_may_vote(1, globals, others));
@@ -94,7 +94,7 @@ TEST_F(Admission, LetsAFounderVoteOnceItHasMetAll) {
 
     EXPECT_TRUE(founder_may_vote(1, globals, others));
     EXPECT_FALSE(founder_may_vote(2, globals, others)) << "it has not met the first";
-    globals.applied = 1;
+    globals.slot.number = 1;
     EXPECT_TRUE(founder_may_vote(2, globals, others)) << "it did once";
 }
 

@@ -20,7 +20,7 @@ protected:
     void enable_access() {
         execute_command(statemachine::RaiseLevel{statemachine::newest_level,
                                                  context.globals().epochs.back().number});
-        context.machine.apply(context.machine.applied() + 1,
+        context.machine.apply(context.machine.slot().next(),
                               {.command = statemachine::ChangeAccess{statemachine::EnableAccess{}},
                                .caller = at_socket});
     }
@@ -49,7 +49,7 @@ TEST_F(ClientRequestsTest, ResendsACommandEverySecondUntilItIsExecuted) {
     EXPECT_EQ(take_sent<proto::Forward>(peer2).size(), 1U);
 
     const statemachine::Entry entry = proto::decode_entry(sent.view()).value();
-    requests.on_applied(entry, context.machine.apply(1, entry), 0);
+    requests.on_applied(entry, context.machine.apply(Slot{1}, entry), 0);
     EXPECT_EQ(take_answers<Turn::Submitted>().at(0).ticket, 7U);
     EXPECT_EQ(requests.pending(), 0U);
 }
@@ -101,7 +101,7 @@ TEST_F(ClientRequestsTest, AnOperatorsRevocationDoesNotQueueBehindExpensiveComma
     enable_access();
     for (int i = 0; i < 40; ++i) {
         const statemachine::SetIdentity set{{.name = "i" + std::to_string(i)}};
-        context.machine.apply(context.machine.applied() + 1,
+        context.machine.apply(context.machine.slot().next(),
                               {.command = statemachine::ChangeAccess{set}, .caller = at_socket});
     }
     const statemachine::PutKey large{.key = "k", .value = Bytes(std::string(1U << 20U, 'v'))};

@@ -147,11 +147,11 @@ TEST(CoreBounds, AMemberWithoutAStateFetchesOneRatherThanToExecuteTheWholeLog) {
     beats(101);
     EXPECT_EQ(asked(another), 1);
     tells_the_first();
-    EXPECT_EQ(member.core.machine().applied(), 0);
+    EXPECT_EQ(member.core.machine().revision(), 0);
 
     member.tick(1'001);  // Nothing came of it.
     tells_the_first();
-    EXPECT_EQ(member.core.machine().applied(), 1);
+    EXPECT_EQ(member.core.machine().revision(), 1);
 }
 
 TEST(CoreBounds, ARefusedSnapshotRaisesAnAlarm) {
@@ -171,7 +171,7 @@ TEST(CoreBounds, ARefusedSnapshotRaisesAnAlarm) {
 TEST(CoreBounds, NoOtherSnapshotIsAskedForOnceOneIsWhole) {
     const std::vector<statemachine::Member> members{{.id = 1}, {.id = 2}};
     statemachine::Machine theirs({}, 1, members);
-    theirs.apply(1, {});
+    theirs.apply(Slot{1}, {});
     proto::SnapshotChunk chunk{.applied = 1};
     complete(chunk, theirs.globals());
     const paxos::Message cut = paxos::LearnAnswer{.from = {1}, .oldest = {2}, .chosen_prefix = {2}};
@@ -191,7 +191,7 @@ TEST(CoreBounds, NoOtherSnapshotIsAskedForOnceOneIsWhole) {
 
 TEST(CoreBounds, TheLogIsKeptForMembersThatWereHeardFromLately) {
     Driven member({}, {{.id = 1}, {.id = 2}});
-    member.core.on_state_durable(100);
+    member.core.on_state_durable({100});
 
     EXPECT_EQ(member.core.cut_point(20, {}), Slot{0}) << "nothing is known of the other";
     member.core.receive(other, proto::MemberReport{.applied = 90, .durable = 40});
@@ -203,7 +203,7 @@ TEST(CoreBounds, TheLogIsKeptForMembersThatWereHeardFromLately) {
 
 TEST(CoreBounds, TheLogIsKeptForWhoeverIsHandedASnapshot) {
     Driven member({}, {{.id = 1}});
-    member.core.on_state_durable(100);
+    member.core.on_state_durable({100});
 
     EXPECT_EQ(member.core.cut_point(20, {}), Slot{80});
     EXPECT_EQ(member.core.cut_point(20, {{other, {60}}}), Slot{60});
@@ -214,7 +214,7 @@ TEST(CoreBounds, TheLogIsKeptForWhoeverIsHandedASnapshot) {
 // It says nothing meanwhile, and may need longer than a silent member is waited for.
 TEST(CoreBounds, TheLogIsKeptForWhoeverInstallsASnapshotUntilItSaysThatItHasIt) {
     Driven member({}, {{.id = 1}, {.id = 2}});
-    member.core.on_state_durable(100);
+    member.core.on_state_durable({100});
     member.core.receive(other, proto::MemberReport{.applied = 90, .durable = 10});
     member.tick(10'001);
 
@@ -227,7 +227,7 @@ TEST(CoreBounds, TheLogIsKeptForWhoeverInstallsASnapshotUntilItSaysThatItHasIt) 
 // Else it would need another snapshot, which takes as long.
 TEST(CoreBounds, TheLogIsKeptBehindASnapshotHoweverMuchIsWrittenMeanwhile) {
     Driven member({}, {{.id = 1}, {.id = 2}});
-    member.core.on_state_durable(1'000);
+    member.core.on_state_durable({1'000});
 
     member.core.receive(other, proto::MemberReport{});
     EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{50}) << "it fetches";
@@ -241,7 +241,7 @@ TEST(CoreBounds, TheLogIsKeptBehindASnapshotHoweverMuchIsWrittenMeanwhile) {
 
 TEST(CoreBounds, TheLogIsNotKeptBehindTheSnapshotOfAMemberThatWasRemoved) {
     Driven member({}, {{.id = 1}, {.id = 3}});
-    member.core.on_state_durable(1'000);
+    member.core.on_state_durable({1'000});
     member.tick(10'001);
 
     EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{980});
@@ -249,7 +249,7 @@ TEST(CoreBounds, TheLogIsNotKeptBehindTheSnapshotOfAMemberThatWasRemoved) {
 
 TEST(CoreBounds, TheLogIsNotKeptWithoutEndForAMemberThatLags) {
     Driven member({}, {{.id = 1}, {.id = 2}});
-    member.core.on_state_durable(1'000);
+    member.core.on_state_durable({1'000});
     member.core.receive(other, proto::MemberReport{.applied = 90, .durable = 40});
 
     EXPECT_EQ(member.core.cut_point(20, {}), Slot{1'000 - 8 * 20});
@@ -273,7 +273,7 @@ TEST(CoreBounds, ReadsWhoseTimeIsUpLeaveNothingBehindWithoutALeader) {
 
 TEST(CoreBounds, AMemberTellsHowFarItsStateIsDurable) {
     Driven member({}, {{.id = 1}, {.id = 2}});
-    member.core.on_state_durable(100);
+    member.core.on_state_durable({100});
     member.tick(2'000);
 
     const auto report = std::find_if(member.sent.begin(), member.sent.end(), [](const auto& out) {

@@ -89,7 +89,7 @@ public:
         for (auto& [id, core] : cores_) {
             core->tick(now_, wall_ + clock_errors[id.number]);
             if (marks) core->on_marked(core->mark_wanted());
-            core->on_state_durable(core->machine().applied());
+            core->on_state_durable(core->machine().slot());
         }
     }
 

@@ -58,7 +58,7 @@ TEST(CoreLevels, RaisesAnOldStateToTheOldestServedLevelWithAnOrdinaryQuorumAndNo
 TEST(CoreLevels, RaisesAnOldStateOnceItsPendingMembershipChangeHasTakenEffect) {
     statemachine::Machine machine({}, 8, {{.id = 1, .name = "n1"}});
     const statemachine::AddMember learner{.name = "n2", .peer_address = "n2:7500"};
-    machine.apply(1, {.command = statemachine::ChangeMembers{1, {learner}}});
+    machine.apply(Slot{1}, {.command = statemachine::ChangeMembers{1, {learner}}});
     ASSERT_EQ(machine.globals().epochs.size(), 2U);
     CoreCluster cluster(1);
     cluster.start(1, std::move(machine));
@@ -108,8 +108,8 @@ TEST(CoreLevels, UsesAPeersClockAsSoonAsItConnects) {
 TEST(CoreLevels, ComparesAQuietStateWithOlderProgramsAtItsCurrentSlot) {
     CoreCluster cluster = before_the_upgrade({1, 2});
     cluster.run_for(5'000);
-    EXPECT_EQ(cluster.core(3).status().compared, cluster.globals(3).applied);
-    EXPECT_LT(cluster.globals(3).applied, 10U);
+    EXPECT_EQ(cluster.core(3).status().compared, cluster.globals(3).slot.number);
+    EXPECT_LT(cluster.globals(3).slot.number, 10U);
 }
 
 struct WrongClock : testing::TestWithParam<DurationMs> {};
@@ -160,9 +160,10 @@ TEST(CoreLevels, AgesByWhatALeaderMeasuredAndGivesTheNextOneTheRestOfALockDelay)
 
 TEST(CoreLevels, AgesUnderALeaderThatNeverSawItsPredecessorsBallot) {
     statemachine::Machine machine({}, 8, {{.id = 1, .name = "n1"}});
-    machine.apply(1, {.command = statemachine::RaiseLevel{2, 1}});
+    machine.apply(Slot{1}, {.command = statemachine::RaiseLevel{2, 1}});
     const paxos::Ballot earlier{.round = 9, .member = {2}};
-    machine.apply(2, {.command = statemachine::PinMembers{}, .reading = {{earlier.number(), 1}}});
+    machine.apply(Slot{2},
+                  {.command = statemachine::PinMembers{}, .reading = {{earlier.number(), 1}}});
     CoreCluster cluster(1);
     cluster.start(1, std::move(machine));
     cluster.leader();
@@ -212,9 +213,9 @@ TEST(CoreLevels, DoesNotTreatANewProgramAsOldBeforeItsFirstReport) {
     cluster.kill(2);
     cluster.run_for(3'000);
     const auto& machine = cluster.core(3).machine();
-    ASSERT_GT(machine.applied(), 0U);
+    ASSERT_GT(machine.revision(), 0U);
 
-    cluster.core(3).receive({2}, proto::Standing{.state = {machine.applied(), machine.hash()}});
+    cluster.core(3).receive({2}, proto::Standing{.state = {machine.revision(), machine.hash()}});
 
     EXPECT_EQ(cluster.core(3).status().compared, 0U);
 }

@@ -106,13 +106,13 @@ TEST(CoreMembers, ProposesNoCopyOfACommandThatIsUnderWayOrExecuted) {
 TEST(CoreMembers, ProposesWhatAMemberForwardsUnderItsOwnNumberOnly) {
     Cluster cluster(3);
     const auto leader = cluster.leader();
-    const auto applied = cluster.core(leader).machine().applied();
+    const auto applied = cluster.core(leader).machine().revision();
     const auto forward = [&](std::uint16_t as, std::uint16_t from) {
         const statemachine::Entry entry{.request = {as, 1, 900},
                                         .command = statemachine::PutKey{.key = "k"}};
         cluster.core(leader).receive({from}, proto::Forward{Bytes(proto::encode(entry))});
         cluster.run_for(100);
-        return cluster.core(leader).machine().applied() > applied;
+        return cluster.core(leader).machine().revision() > applied;
     };
     const auto follower = cluster.follower();
 
@@ -157,7 +157,7 @@ TEST(CoreMembers, LagByWhatTheyLackedWhenTheyReported) {
 
     for (int i = 0; i < 100; ++i) cluster.submit(leader, put("k", "v"), 0);
 
-    EXPECT_LT(*view().applied + 50, cluster.core(leader).machine().applied());
+    EXPECT_LT(*view().applied + 50, cluster.core(leader).machine().revision());
     EXPECT_EQ(view().lag, 0U);
 }
 

@@ -37,7 +37,7 @@ protected:
     }
 
     statemachine::Applied execute_command(statemachine::Command command) {
-        return context.machine.apply(context.machine.applied() + 1,
+        return context.machine.apply(context.machine.slot().next(),
                                      {.command = std::move(command)});
     }
     statemachine::SessionId open_session(statemachine::DurationMs ttl = 60'000) {

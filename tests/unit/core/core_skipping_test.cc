@@ -49,7 +49,7 @@ TEST(CoreSkipping, HappensOnlyForConfiguredSlots) {
     const Turn turn = core.end_turn();
 
     EXPECT_THAT(turn.undecodable, ElementsAre(Slot{2}));
-    EXPECT_EQ(core.machine().applied(), 1U) << "nothing follows what is missing";
+    EXPECT_EQ(core.machine().revision(), 1U) << "nothing follows what is missing";
     core.check_invariants();
 }
 
@@ -67,7 +67,7 @@ TEST(CoreSkipping, LeavesTheStateOfANoOp) {
 
     EXPECT_THAT(turn.undecodable, IsEmpty());
     EXPECT_THAT(turn.named, ElementsAre(fate(2, Fate::awaited), fate(2, Fate::skipped)));
-    EXPECT_EQ(skipping.machine().applied(), 3U);
+    EXPECT_EQ(skipping.machine().revision(), 3U);
     EXPECT_EQ(skipping.machine().hash(), idle.machine().hash());
 }
 
@@ -93,13 +93,13 @@ TEST(CoreSkipping, AlsoAppliesToValuesLearnedFromPeers) {
     unaware.receive({1}, learned);
 
     EXPECT_TRUE(skipping.end_turn().undecodable.empty());
-    EXPECT_EQ(skipping.machine().applied(), 3U);
+    EXPECT_EQ(skipping.machine().revision(), 3U);
     EXPECT_THAT(unaware.end_turn().undecodable, ElementsAre(Slot{2}));
 }
 
 TEST(CoreSkipping, HasNoEffectOnceTheStateIsPastTheSlot) {
     statemachine::Machine machine({}, 8, {{.id = 1}});
-    machine.apply_noop(1);
+    machine.apply_noop(Slot{1});
     Core core({.self = {1}, .boot = 1, .seed = 1, .skipped = {{1}}}, std::move(machine), {},
               Tick{1'000}, 1'700'000'000'000);
 

@@ -68,7 +68,7 @@ TEST(Core, ServesAClusterOfOneAtOnce) {
 TEST(Core, ProposesNothingThatTheMembersCouldNotRead) {
     Cluster cluster(3);
     const auto leader = cluster.leader();
-    const auto applied = cluster.core(leader).machine().applied();
+    const auto applied = cluster.core(leader).machine().revision();
     statemachine::Transact beyond;
     beyond.compares.resize(129, {.kind = statemachine::Compare::Kind::exists, .name = "a"});
 
@@ -80,7 +80,7 @@ TEST(Core, ProposesNothingThatTheMembersCouldNotRead) {
         ASSERT_NE(failure, nullptr);
         EXPECT_EQ(failure->kind, core::Failure::Kind::unreadable);
     }
-    EXPECT_EQ(cluster.core(leader).machine().applied(), applied);
+    EXPECT_EQ(cluster.core(leader).machine().revision(), applied);
     EXPECT_TRUE(cluster.outcome<statemachine::KeyPut>(cluster.submit(leader, put("a", "1"))));
 }
 
@@ -349,7 +349,7 @@ TEST(Core, ServesALinearizableReadAtAFollowerAfterTheWriteItFollows) {
 
 // Where votes go to everyone a read waits for what is under way, which never ends.
 TEST(Core, ServesAReadThoughTheWindowIsAlwaysFull) {
-    CoreCluster cluster(3, {.kind = paxos::LearnerMode::Kind::broadcast});
+    CoreCluster cluster(3, {.kind = paxos::LearnerMode::Kind::broadcast}, {.batch = 1});
     Core& leader = cluster.core(cluster.leader());
     std::size_t executed_when_served = 0;
     for (std::uint64_t ticket = 1'000; ticket < 1'400; ++ticket) {
@@ -390,7 +390,7 @@ TEST(Core, AnswersAStaleReadAtOnceFromLocalState) {
 TEST(Core, HoldsAReadUntilTheRevisionItAsksForIsApplied) {
     Cluster cluster(1);
     cluster.leader();
-    const auto next = cluster.core(1).machine().applied() + 1;
+    const auto next = cluster.core(1).machine().revision() + 1;
     cluster.core(1).read(9'000, {.stale = true, .min_revision = next, .timeout = 10s});
     cluster.run_for(100);
     EXPECT_FALSE(cluster.reads.contains(9'000));
@@ -403,7 +403,7 @@ TEST(Core, HoldsAReadUntilTheRevisionItAsksForIsApplied) {
 TEST(Core, LetsNobodyWaitForARevisionOnceItShutsDown) {
     Cluster cluster(1);
     cluster.leader();
-    const auto next = cluster.core(1).machine().applied() + 1;
+    const auto next = cluster.core(1).machine().revision() + 1;
     cluster.core(1).read(9'000, {.min_revision = next, .timeout = 10s});
     cluster.run_for(100);
     ASSERT_FALSE(cluster.reads.contains(9'000));
@@ -583,7 +583,7 @@ TEST(Core, HandsOverTheWholeStateOfASlotWithEachBatch) {
 TEST(Core, SaysThatItMustEndWhenAMajorityAgreesOnAnotherState) {
     Cluster cluster(3);
     const auto leader = cluster.leader();
-    while (cluster.core(1).machine().applied() < HashBook::every_slots) {
+    while (cluster.core(1).machine().revision() < HashBook::every_slots) {
         cluster.submit(leader, put("a", "b"));
     }
     cluster.run_for(2'500);
@@ -696,7 +696,7 @@ TEST(Core, LeavesLeadingToNobodyWhoIsFarBehind) {
         // It is there again, and has not caught up.
         cluster.core(leader).receive({behind}, proto::MemberReport{});
         cluster.core(leader).receive(
-            {full}, proto::MemberReport{.applied = cluster.core(full).machine().applied(),
+            {full}, proto::MemberReport{.applied = cluster.core(full).machine().revision(),
                                         .lacks_room = true});
         what(cluster.core(leader));
         std::set<MemberId> stand;

@@ -3,6 +3,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/prng.h"
 #include "core/state/row_room.h"
@@ -13,12 +14,15 @@
 namespace gavel::core {
 namespace {
 
+void mark(DirtyRows& dirty, statemachine::Row row) { dirty.mark({&row, 1}); }
+
 TEST(DirtyRows, KeepTheLatestValueOfEachRowAndDropTransientHistory) {
     using statemachine::Table;
     Prng prng(1);
     DirtyRows dirty;
     for (int commit = 0; commit < 20; ++commit) {
         std::map<statemachine::RowKey, statemachine::RowValue> expected;
+        std::vector<statemachine::Row> rows;
         for (int step = 0; step < 500 * (1 + commit % 5); ++step) {
             statemachine::Row row{{prng.chance(50)   ? Table::history
                                    : prng.chance(50) ? Table::keys
@@ -30,8 +34,12 @@ TEST(DirtyRows, KeepTheLatestValueOfEachRowAndDropTransientHistory) {
                                       expected[row.key].index() != 0;
             expected[row.key] = row.value;
             if (is_transient) expected.erase(row.key);
-            dirty.mark(std::move(row));
+            rows.push_back(std::move(row));
+            if (!prng.chance(1)) continue;
+            dirty.mark(rows);
+            rows.clear();
         }
+        dirty.mark(rows);
 
         std::uint64_t bytes = dirty.bytes();
         ASSERT_EQ(dirty.size(), expected.size());
@@ -49,10 +57,10 @@ TEST(DirtyRows, WriteTheDeletionOnlyOfASessionThatACommitMayHave) {
     DirtyRows dirty;
     dirty.set_taken_through(10);
     for (const statemachine::SessionId id : {10U, 11U}) {
-        dirty.mark({session_row(id), std::make_shared<const statemachine::Session>()});
-        dirty.mark({session_row(id), std::monostate{}});
+        mark(dirty, {session_row(id), std::make_shared<const statemachine::Session>()});
+        mark(dirty, {session_row(id), std::monostate{}});
     }
-    dirty.mark({session_row(12), std::monostate{}});
+    mark(dirty, {session_row(12), std::monostate{}});
 
     EXPECT_EQ(dirty.bytes(), room_to_commit(session_row(10), {}));
     const RowBlocks rows = dirty.take();
@@ -69,7 +77,7 @@ TEST(DirtyRows, CountARowAtOnceAndALargeOneOnlyOnce) {
         const std::uint64_t row_bytes = room_to_commit(row.key, row.value);
         DirtyRows dirty;
         for (int i = 0; i < 200; ++i) {
-            dirty.mark(statemachine::Row(row));
+            mark(dirty, row);
             ASSERT_GE(dirty.bytes(), row_bytes);
             ASSERT_LT(dirty.bytes(), row_bytes + (256U << 10U));
         }

@@ -334,8 +334,8 @@ TEST(UnwrittenCost, CoversTheNamesOfTheChangedRows) {
 
     cluster.submit(1, deletes);
 
-    // The name is in the key's row, in its event, and twice in each of two versions.
-    EXPECT_GT(core.unwritten_cost(), 64U * 6 * 2'048);
+    // The name is in the command and in the key's row. The segments are shared with the state.
+    EXPECT_GT(core.unwritten_cost(), 64U * 2 * 2'048);
 }
 
 TEST_F(DiskPolicyTest, DoesNotRejectGrowthWhereThereIsNothingToDelete) {

@@ -35,10 +35,10 @@ TEST_F(ExecutionQueueTest, AnUndecodableCommandBlocksExecutionUnlessItsSlotIsSki
     context.config.skipped.insert(paxos::Slot{1});
     queue.push({{1}, {"\xff"}});
     queue.push({{2}, {"\xff"}});
-    EXPECT_FALSE(queue.decode_first().has_value());
+    EXPECT_FALSE(queue.decode_first().at(0).has_value());
     EXPECT_TRUE(queue.undecodable().empty());
     queue.pop();
-    EXPECT_FALSE(queue.decode_first().has_value());
+    EXPECT_FALSE(queue.decode_first().at(0).has_value());
     EXPECT_TRUE(queue.undecodable().contains(paxos::Slot{2}));
 }
 

@@ -60,10 +60,10 @@ TEST_P(FullKeyTable, KeepsTheAgeOfItsKeysWhenTheLeaderOfAnIdleClusterChanges) {
 
 TEST_P(FullKeyTable, CausesNoMoreCommandsOnceItHasShrunk) {
     cluster.run_for(kept_ms + 2'000);
-    const auto applied = cluster.globals(cluster.leader()).applied;
+    const auto applied = cluster.globals(cluster.leader()).slot.number;
 
     cluster.run_for(20'000);
-    EXPECT_EQ(cluster.globals(cluster.leader()).applied, applied);
+    EXPECT_EQ(cluster.globals(cluster.leader()).slot.number, applied);
 }
 
 INSTANTIATE_TEST_SUITE_P(Levels, FullKeyTable,

@@ -31,7 +31,7 @@ void execute(LeaseBook& book, const std::vector<statemachine::SessionId>& sessio
 statemachine::Machine machine_with(std::size_t sessions, statemachine::Limits limits = {}) {
     statemachine::Machine machine(limits, 8, {{.id = 1, .name = "n1"}});
     for (std::size_t i = 1; i <= sessions; ++i) {
-        machine.apply(i, {.command = statemachine::OpenSession{.ttl = 1'000}});
+        machine.apply(Slot{i}, {.command = statemachine::OpenSession{.ttl = 1'000}});
     }
     return machine;
 }
@@ -39,13 +39,13 @@ statemachine::Machine machine_with(std::size_t sessions, statemachine::Limits li
 TEST(LeaseBook, OfANewLeaderAddsNoWaitToASessionThatHoldsALock) {
     using statemachine::AcquireLock;
     auto machine = machine_with(0);
-    machine.apply(1, {.command = AcquireLock{.name = "a", .ttl = 60'000}});
-    machine.apply(2, {.command = AcquireLock{.name = "a", .wait = 20'000, .ttl = 2'000}});
+    machine.apply(Slot{1}, {.command = AcquireLock{.name = "a", .ttl = 60'000}});
+    machine.apply(Slot{2}, {.command = AcquireLock{.name = "a", .wait = 20'000, .ttl = 2'000}});
     LeaseBook book;
     book.start(machine, Tick{0});
     EXPECT_THAT(book.due(Tick{2'000}, pace, leader_start), IsEmpty());
 
-    machine.apply(3, {.command = AcquireLock{.name = "b", .session = 2}});
+    machine.apply(Slot{3}, {.command = AcquireLock{.name = "b", .session = 2}});
     book.start(machine, Tick{0});
 
     EXPECT_THAT(lapsing(book.due(Tick{2'000}, pace, leader_start)), ElementsAre(2));
@@ -171,7 +171,7 @@ TEST(LeaseBook, TriesAgainWhatABatchLeftAsItWas) {
     LeaseBook book;
     book.start(machine, Tick{0});
     const auto batch = std::get<ExpireSessions>(book.due(Tick{1'000}, pace, 0).front());
-    machine.apply(4, {.command = batch});
+    machine.apply(Slot{4}, {.command = batch});
 
     execute(book, batch.sessions, machine);
 
@@ -181,16 +181,16 @@ TEST(LeaseBook, TriesAgainWhatABatchLeftAsItWas) {
 
 TEST(LeaseBook, GoesOnEndingWhatHeldMuchUnderANewLeader) {
     auto machine = machine_with(2, {.ended_per_command = 1});
-    machine.apply(3, {.command = statemachine::AcquireLock{.name = "a", .session = 2}});
-    machine.apply(4, {.command = statemachine::AcquireLock{.name = "b", .session = 2}});
-    machine.apply(5, {.command = statemachine::EndSession{2}});
+    machine.apply(Slot{3}, {.command = statemachine::AcquireLock{.name = "a", .session = 2}});
+    machine.apply(Slot{4}, {.command = statemachine::AcquireLock{.name = "b", .session = 2}});
+    machine.apply(Slot{5}, {.command = statemachine::EndSession{2}});
     LeaseBook book;
 
     book.start(machine, Tick{0});
 
     const auto due = book.due(Tick{0}, pace, leader_start);
     EXPECT_THAT(lapsing(due), ElementsAre(2)) << "at once";
-    machine.apply(6, {.command = ExpireSessions{{2}, 0}});
+    machine.apply(Slot{6}, {.command = ExpireSessions{{2}, 0}});
     execute(book, lapsing(due), machine);
     EXPECT_THAT(book.due(Tick{10}, pace, leader_start), IsEmpty());
 }
@@ -290,7 +290,7 @@ TEST(LeaseBook, LetsASessionLapseThatWasNeverGrantedWhatItWaitsFor) {
 TEST(LeaseBook, HoldsASessionThatWaitsUnderANewLeaderToo) {
     statemachine::Machine machine({}, 8, {{.id = 1, .name = "n1"}});
     const auto run = [&](statemachine::Command command) {
-        return machine.apply(machine.applied() + 1, {.command = std::move(command)});
+        return machine.apply(machine.slot().next(), {.command = std::move(command)});
     };
     run(statemachine::OpenSession{.ttl = 60'000});
     run(statemachine::AcquireLock{.name = "l", .session = 1});

@@ -258,8 +258,9 @@ TEST_F(BusyLockQueue, DoesNotLetAnAcquireOfSeveralLocksOvertakeInAnyLane) {
 TEST_F(BusyLockQueue, KeepsTheOrderOfASessionThatGotItsPlaceMeanwhile) {
     for (std::uint64_t ticket = 7; ticket <= 8; ++ticket) hold(ticket, wait_for("a", ticket));
     hold(1, wait_for("a", 1));
-    state.apply(1, {.request = {1, 1, 1}, .command = statemachine::OpenSession{.ttl = 9'000}});
-    state.apply(2, {.request = {1, 1, 2}, .command = wait_for("a", 1)});
+    state.apply(Slot{1},
+                {.request = {1, 1, 1}, .command = statemachine::OpenSession{.ttl = 9'000}});
+    state.apply(Slot{2}, {.request = {1, 1, 2}, .command = wait_for("a", 1)});
     ASSERT_NE(state.holder("a", 1), nullptr);
     hold(2, wait_for("a", 1));
 

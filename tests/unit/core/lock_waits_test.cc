@@ -20,7 +20,7 @@ protected:
         const statemachine::Command acquire = statemachine::AcquireLock{
             .name = "l", .session = contender, .wait = 5'000, .leave_after = leave_after};
         const statemachine::Entry entry{.request = {1, 1, ticket}, .command = acquire};
-        const auto applied = context.machine.apply(context.machine.applied() + 1, entry);
+        const auto applied = context.machine.apply(context.machine.slot().next(), entry);
         waits.on_applied(acquire, applied);
         waits.add({ticket, context.now + 6'000}, acquire, applied);
     }

@@ -23,8 +23,8 @@ using Verdict = MemberPlan::Verdict;
 Status cluster(const std::vector<std::string>& members) {
     Status status{.member_id = 1,
                   .leader_id = 1,
-                  .chosen = 10'000,
                   .applied = 10'000,
+                  .chosen_slot = {10'000},
                   .epoch = 3,
                   .alpha = 64};
     statemachine::Epoch epoch{.number = 3, .first_slot = 500, .members = {}};

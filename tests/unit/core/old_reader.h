@@ -23,7 +23,8 @@ public:
         });
     }
 
-    std::uint64_t applied() const override { return globals_.applied; }
+    std::uint64_t applied() const override { return globals_.slot.number; }
+    statemachine::Revision revision() const override { return globals_.revision(); }
     statemachine::FormatLevel level() const override { return globals_.level; }
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
         proto::SnapshotChunk chunk{.applied = applied(), .after = after, .rows = {}, .globals = {}};

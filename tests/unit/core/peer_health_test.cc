@@ -35,10 +35,10 @@ TEST_F(PeerHealthTest, APeerBehindTheStartOfTheLogNeedsASnapshot) {
 }
 
 TEST_F(PeerHealthTest, TheLogIsKeptOnlyForPeersThatReportedRecently) {
-    context.durable_applied = 1'000;
+    context.durable_slot = {1'000};
     peers.record_report(peer2, {.durable = 700});
     peers.record_report(peer3, {.durable = 950});
-    EXPECT_EQ(peers.settled(), 950U);
+    EXPECT_EQ(peers.settled().number, 950U);
     EXPECT_EQ(peers.cut_point(100, {}).number, 700U);
     advance(10'001);
     EXPECT_EQ(peers.cut_point(100, {}).number, 900U);

@@ -10,22 +10,22 @@ namespace {
 using ProposalsTest = CoreParts;
 
 TEST_F(ProposalsTest, AFollowerQueuesNothing) {
-    EXPECT_FALSE(proposals.add({2, 1, 1}, "entry"));
+    EXPECT_FALSE(proposals.add({2, 1, 1}, "entry", 0));
     EXPECT_TRUE(proposals.empty());
 }
 
 TEST_F(ProposalsTest, AResentCommandIsQueuedOnce) {
     lead();
-    EXPECT_TRUE(proposals.add({2, 1, 1}, "entry"));
-    EXPECT_TRUE(proposals.add({2, 1, 1}, "entry"));
+    EXPECT_TRUE(proposals.add({2, 1, 1}, "entry", 0));
+    EXPECT_TRUE(proposals.add({2, 1, 1}, "entry", 0));
     EXPECT_EQ(proposals.size(), 1U);
 }
 
 TEST_F(ProposalsTest, ClientsCannotFillTheLeadersReserve) {
     limits.queued_commands = 1;
     lead();
-    EXPECT_TRUE(proposals.add({2, 1, 1}, "entry"));
-    EXPECT_FALSE(proposals.add({2, 1, 2}, "entry"));
+    EXPECT_TRUE(proposals.add({2, 1, 1}, "entry", 0));
+    EXPECT_FALSE(proposals.add({2, 1, 2}, "entry", 0));
     EXPECT_EQ(proposals.own_capacity(), limits.pace.commands);
 }
 

@@ -16,7 +16,7 @@ TEST_F(ReadIndexTest, AReadWaitsForItsConfirmationAndThenForItsIndex) {
     reads.serve_ready();
     EXPECT_TRUE(turn.answers.empty());
 
-    context.machine.apply_noop(1);
+    context.machine.apply_noop(Slot{1});
     reads.serve_ready();
     EXPECT_FALSE(take_answers<Turn::ReadReady>().at(0).failure.has_value());
 }

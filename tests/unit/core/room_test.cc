@@ -78,12 +78,12 @@ TEST(Room, OfWhatIsOnItsWayToTheDiskIsThatOfTheLatestValues) {
     const std::string large(100'000, 'v');
     cluster.submit(leader, put("a", large));
     const auto once = core.dirty_bytes();
-    EXPECT_GE(once, 200'000U) << "the key and its change";
+    EXPECT_GE(once, 100'000U);
 
     cluster.submit(leader, put("a", large));
     const auto twice = core.dirty_bytes() - once;
-    EXPECT_GE(twice, 200'000U) << "a change more, and what the key was";
-    EXPECT_LE(twice, 218'000U) << "but the key only once";
+    EXPECT_GE(twice, 100'000U) << "the segment with the old value";
+    EXPECT_LE(twice, 118'000U) << "but the key only once";
 
     const auto batch = core.take_state_batch();
     EXPECT_EQ(batch.bytes, once + twice);
@@ -152,21 +152,22 @@ TEST(KeyHistory, IsShedInOneBatchThatIsNotRepeatedWhileItIsOpen) {
     CoreCluster cluster(3);
     const auto leader = cluster.leader();
     for (int i = 0; i < 305; ++i)
-        cluster.submit(leader, put(std::to_string(i % 5), std::to_string(i)));
+        cluster.submit(leader, put(std::to_string(i % 5), std::string(40'000, 'v')));
     ASSERT_EQ(cluster.core(leader).machine().version_count(), 300U);
 
     const std::uint64_t third = cluster.core(leader).machine().version_bytes() / 3;
     for (int call = 0; call < 2; ++call) cluster.core(leader).shed_key_history(third);
     cluster.run_for(100);
-    EXPECT_EQ(cluster.core(leader).machine().version_count(), 172U);
+    EXPECT_EQ(cluster.core(leader).machine().version_count(), 300U - 4 * 27U)
+        << "four steps of 1 MiB";
 
     cluster.core(leader).shed_key_history(1);
     cluster.run_for(100);
-    EXPECT_EQ(cluster.core(leader).machine().version_count(), 108U);
+    EXPECT_EQ(cluster.core(leader).machine().version_count(), 300U - 5 * 27U);
 }
 
-TEST(KeyHistory, IsShedByTheSizeOfItsOldestVersionsAndNotOfTheAverage) {
-    CoreCluster cluster(1);
+TEST(KeyHistory, AtLevel8IsShedByTheSizeOfItsOldestVersionsAndNotOfTheAverage) {
+    CoreCluster cluster(1, {}, {}, {}, {}, previous_level);
     const auto leader = cluster.leader();
     for (int i = 0; i < 3; ++i) cluster.submit(leader, put("large", std::string(200'000, 'v')));
     for (int i = 0; i < 305; ++i) cluster.submit(leader, put(std::to_string(i % 5), "v"));
@@ -254,7 +255,7 @@ TEST(Room, OfTheOthersIsThatOfAQuorumThatWasHeardLately) {
 }
 
 TEST(Room, BoundsTheBytesThatALeaderHasOpen) {
-    CoreCluster cluster(3);
+    CoreCluster cluster(3, {}, {.batch = 1});
     Core& leader = cluster.core(cluster.leader());
     leader.bound_open_bytes(1'500);
 

@@ -12,7 +12,7 @@ using testing::Pair;
 
 // Three members were given out; 2 was removed, and 3 comes with the next epoch.
 statemachine::Globals sample() {
-    return {.applied = 10,
+    return {.slot = {10},
             .alpha = 8,
             .epochs = {{.number = 4,
                         .first_slot = 5,

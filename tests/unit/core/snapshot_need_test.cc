@@ -25,7 +25,7 @@ TEST(SnapshotNeed, IsNoLongerAssumedOnceAMemberHasLearnedFromALongerLog) {
     Core& third = cluster.core(static_cast<std::uint16_t>(lagging % 3 + 1));
     cluster.cut_link = {leader, lagging};
     for (int count = 0; count < 4; ++count) cluster.submit(leader, put("k", "v"));
-    third.on_log_cut({third.machine().applied()});
+    third.on_log_cut({third.machine().revision()});
     cluster.core(lagging).report_soon();
     cluster.run_for(10);
     ASSERT_TRUE(third.status().members.at(lagging - 1U).needs_snapshot);
@@ -33,7 +33,7 @@ TEST(SnapshotNeed, IsNoLongerAssumedOnceAMemberHasLearnedFromALongerLog) {
     cluster.cut_link = {};
     cluster.run_for(500);  // The next regular report is not due yet.
 
-    ASSERT_EQ(cluster.core(lagging).machine().applied(), third.machine().applied());
+    ASSERT_EQ(cluster.core(lagging).machine().revision(), third.machine().revision());
     EXPECT_FALSE(third.status().members.at(lagging - 1U).needs_snapshot);
 }
 

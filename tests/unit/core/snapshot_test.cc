@@ -29,11 +29,12 @@ constexpr std::uint64_t alpha = 8;
 Machine machine_at(Revision slot) {
     Machine machine({}, alpha, {{.id = 1}, {.id = 2}, {.id = 3}});
     for (Revision at = 1; at <= slot; ++at) {
-        machine.apply(at, {.request = {1, 1, at},
-                           .stamp = 5,
-                           .idempotency = {},
-                           .command = statemachine::PutKey{.key = "k" + std::to_string(at % 7),
-                                                           .value = std::to_string(at)}});
+        machine.apply(Slot{at},
+                      {.request = {1, 1, at},
+                       .stamp = 5,
+                       .idempotency = {},
+                       .command = statemachine::PutKey{.key = "k" + std::to_string(at % 7),
+                                                       .value = std::to_string(at)}});
     }
     return machine;
 }
@@ -44,7 +45,8 @@ public:
     explicit RowByRow(const Machine& machine)
         : rows_(machine.rows()), globals_(machine.globals()) {}
 
-    std::uint64_t applied() const override { return globals_.applied; }
+    std::uint64_t applied() const override { return globals_.slot.number; }
+    statemachine::Revision revision() const override { return globals_.revision(); }
     statemachine::FormatLevel level() const override { return globals_.level; }
     std::optional<proto::SnapshotChunk> read(const RowKey& after) override {
         proto::SnapshotChunk chunk{.applied = applied(), .after = after, .rows = {}, .globals = {}};
@@ -359,8 +361,8 @@ TEST(SnapshotSink, FetchesTheEpochsOfTheWholeWindow) {
     using statemachine::AddMember;
     using statemachine::ChangeMembers;
     Machine whole = machine_at(20);
-    whole.apply(21, {.command = ChangeMembers{1, {AddMember{"x", "x:1"}}}});
-    whole.apply(22, {.command = ChangeMembers{2, {AddMember{"y", "y:1"}}}});
+    whole.apply(Slot{21}, {.command = ChangeMembers{1, {AddMember{"x", "x:1"}}}});
+    whole.apply(Slot{22}, {.command = ChangeMembers{2, {AddMember{"y", "y:1"}}}});
     RowByRow reader(whole);
     SnapshotSink sink{{}, alpha};
 
@@ -377,11 +379,12 @@ TEST(SnapshotSink, FetchesTheEpochsOfTheWholeWindow) {
 TEST(SnapshotSink, FetchesFromAnOlderMember) {
     using statemachine::Table;
     Machine whole = machine_at(20);
-    whole.apply(21, {.command = statemachine::SetSchema{.prefix = "a", .text = "true"}});
-    whole.apply(22, {.command = statemachine::SetSchema{.prefix = "b", .text = "true"}});
-    whole.apply(23, {.command = statemachine::SetQuota{.prefix = "a", .bounds = {.keys = 9}}});
-    whole.apply(
-        24, {.command = statemachine::AcquireLock{.name = "l", .details = {"{}"}, .ttl = 15'000}});
+    whole.apply(Slot{21}, {.command = statemachine::SetSchema{.prefix = "a", .text = "true"}});
+    whole.apply(Slot{22}, {.command = statemachine::SetSchema{.prefix = "b", .text = "true"}});
+    whole.apply(Slot{23},
+                {.command = statemachine::SetQuota{.prefix = "a", .bounds = {.keys = 9}}});
+    whole.apply(Slot{24}, {.command = statemachine::AcquireLock{
+                               .name = "l", .details = {"{}"}, .ttl = 15'000}});
     for (const Table cut_in : {Table{}, Table::schemas, Table::quotas}) {
         OldReader reader(whole, cut_in);
         SnapshotSink sink{{}, alpha};
@@ -550,7 +553,7 @@ TEST_F(RefusedSnapshot, IsNotTheStateThatItsHashesSay) {
 }
 
 TEST_F(RefusedSnapshot, IsOfAnotherSlotOrWindow) {
-    EXPECT_TRUE(is_refused_with([](auto& globals) { ++globals.applied; }));
+    EXPECT_TRUE(is_refused_with([](auto& globals) { ++globals.slot.number; }));
     EXPECT_TRUE(is_refused_with([](auto& globals) { ++globals.alpha; }));
 }
 

@@ -12,7 +12,7 @@ using UnwrittenStateTest = CoreParts;
 TEST_F(UnwrittenStateTest, ABatchTakesTheChangedRowsAndAWholeOneTakesAll) {
     UnwrittenState unwritten(std::make_unique<DirtyRows>(), 0);
     unwritten.add(execute_command(statemachine::PutKey{.key = "k"}).changed, 10, turn);
-    EXPECT_EQ(turn.changes.size(), 1U);
+    unwritten.end_slot();
     EXPECT_EQ(unwritten.cost(), 10U);
 
     EXPECT_GT(unwritten.take_batch(context.machine).rows.size(), 0U);

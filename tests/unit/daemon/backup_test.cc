@@ -23,7 +23,8 @@ public:
     Rows(std::vector<statemachine::Row> rows, statemachine::Globals globals)
         : rows_(std::move(rows)), globals_(std::move(globals)) {}
 
-    std::uint64_t applied() const override { return globals_.applied; }
+    std::uint64_t applied() const override { return globals_.slot.number; }
+    statemachine::Revision revision() const override { return globals_.revision(); }
     statemachine::FormatLevel level() const override { return globals_.level; }
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
         proto::SnapshotChunk chunk{.applied = applied(), .after = after, .globals = {}};
@@ -45,11 +46,12 @@ class BackupOfAMember : public testing::Test {
 protected:
     BackupOfAMember() {
         for (std::uint64_t slot = 1; slot <= 7; ++slot) {
-            state_.apply(slot, {{2, 1, slot},
-                                1'700'000'000'000,
-                                {},
-                                statemachine::PutKey{
-                                    "k" + std::to_string(slot), Bytes("v"), "text/plain", {}, {}}});
+            state_.apply(Slot{slot},
+                         {{2, 1, slot},
+                          1'700'000'000'000,
+                          {},
+                          statemachine::PutKey{
+                              "k" + std::to_string(slot), Bytes("v"), "text/plain", {}, {}}});
         }
         file_ = testing::TempDir() + "backup" + std::to_string(::getpid());
     }
@@ -85,15 +87,15 @@ protected:
     }
     BackupHeader after_rules_and_a_lock() {
         const auto apply = [this](statemachine::Command command) {
-            const auto slot = state_.applied() + 1;
-            state_.apply(slot, {{2, 1, slot}, 1'700'000'000'000, {}, std::move(command)});
+            const auto slot = state_.revision() + 1;
+            state_.apply(Slot{slot}, {{2, 1, slot}, 1'700'000'000'000, {}, std::move(command)});
         };
         apply(statemachine::SetSchema{.prefix = "k", .text = "true"});
         apply(statemachine::SetSchema{.prefix = "l", .text = "true"});
         apply(statemachine::SetQuota{.prefix = "k", .bounds = {.keys = 9}});
         apply(statemachine::AcquireLock{.name = "l", .details = {"{}"}, .ttl = 15'000});
         auto latest = header();
-        latest.applied = state_.applied();
+        latest.applied = state_.revision();
         return latest;
     }
     std::string trouble(const std::string& bytes) {
@@ -132,7 +134,7 @@ TEST_F(BackupOfAMember, IsReadBackToTheSameState) {
     EXPECT_GT(pieces_, 3);
     EXPECT_EQ(backup->header, header());
     EXPECT_EQ(backup->state.hash(), state_.hash());
-    EXPECT_EQ(backup->state.applied(), 7U);
+    EXPECT_EQ(backup->state.revision(), 7U);
     EXPECT_EQ(backup->state.globals(), state_.globals());
     ASSERT_NE(backup->state.key("k3"), nullptr);
     EXPECT_EQ(backup->state.key("k3")->value.view(), "v");
@@ -187,8 +189,9 @@ TEST_F(BackupOfAMember, IsRefusedWhenItIsNotWhatItsHashSays) {
     // Well framed, but one row short: only the hash of the state tells.
     class OneShort final : public core::SnapshotReader {
     public:
-        explicit OneShort(const Machine& state) : rows_(state), applied_(state.applied()) {}
+        explicit OneShort(const Machine& state) : rows_(state), applied_(state.revision()) {}
         std::uint64_t applied() const override { return applied_; }
+        statemachine::Revision revision() const override { return applied_; }
         statemachine::FormatLevel level() const override { return rows_.level(); }
         std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
             auto chunk = rows_.read(after);

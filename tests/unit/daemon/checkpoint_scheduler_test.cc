@@ -79,6 +79,7 @@ TEST(CheckpointScheduler, CollectsLessOfLargeValuesAndEachMemberAnotherAmount) {
     EXPECT_TRUE(is_commit_due(1, 7, 7));
     EXPECT_FALSE(is_commit_due(2, 7, 7));
     EXPECT_FALSE(is_commit_due(1, 20'000, 40));
+    EXPECT_FALSE(is_commit_due(1, 10'000, 60)) << "transactions of ten small keys are not bulk";
 }
 
 TEST(CheckpointScheduler, LetsTheWriterRestOnlyWhileCommandsArrive) {

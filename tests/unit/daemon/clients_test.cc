@@ -33,8 +33,8 @@ protected:
     core::Query query(const std::string& name) {
         return [this, name](const Machine* state, std::optional<Failure> failure) {
             EXPECT_EQ(state == nullptr, failure.has_value());
-            told.push_back(
-                name + (failure ? text(failure->kind) : " at " + std::to_string(state->applied())));
+            told.push_back(name + (failure ? text(failure->kind)
+                                           : " at " + std::to_string(state->revision())));
         };
     }
     std::uint64_t read(const std::string& name) { return clients.await(query(name)); }
@@ -103,7 +103,7 @@ TEST_F(ClientsTest, AreToldWhatTheyWaitForAndOnce) {
     const auto first = submit("first"), second = submit("second"), reader = read("reader"),
                failed = read("failed"), session = keep_alive("session"),
                leases = ask_for_leases("asker"), operator_ = hand_over("operator");
-    machine.apply_noop(1);
+    machine.apply_noop(Slot{1});
 
     clients.deliver(core::Turn::Submitted{second, core::Executed{}}, machine);
     clients.deliver(core::Turn::ReadReady{reader, {}}, machine);
@@ -131,7 +131,7 @@ TEST_F(ClientsTest, AreServedTheirReadsOverSeveralTurnsWhenThoseTakeLong) {
     EXPECT_FALSE(at_once);
     EXPECT_THAT(told, ElementsAre("writer done", "first at 0"));
 
-    machine.apply_noop(1);
+    machine.apply_noop(Slot{1});
     EXPECT_FALSE(clients.deliver({core::Turn::ReadReady{third, {}}}, machine, milliseconds(0)));
     EXPECT_TRUE(clients.deliver({}, machine, milliseconds(0)));
     EXPECT_THAT(told, ElementsAre("writer done", "first at 0", "second at 1", "third at 1"));
@@ -238,6 +238,18 @@ TEST_F(ClientsTest, WhoTakeAnyStateAreServedByOneThatStandsStill) {
 
     EXPECT_THAT(
         told, testing::UnorderedElementsAre("writer unknown", "fresh shutting down", "stale at 0"));
+}
+
+TEST_F(ClientsTest, ChangesFollowTheResponsesToWritesAndPrecedeTheReads) {
+    const auto sink = std::make_shared<Clients::Sink>(
+        [this](const Clients::Changes&) { told.emplace_back("changes"); });
+    clients.subscribe(sink);
+
+    clients.deliver({core::Turn::ReadReady{read("reader"), {}},
+                     core::Turn::Submitted{submit("writer"), core::Executed{}}},
+                    machine, std::chrono::milliseconds(10), {std::make_shared<const Change>()});
+
+    EXPECT_THAT(told, ElementsAre("writer done", "changes", "reader at 0"));
 }
 
 TEST_F(ClientsTest, WhoWatchAreToldForAsLongAsTheyLive) {

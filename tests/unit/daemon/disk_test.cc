@@ -28,9 +28,7 @@ paxos::Ballot ballot(std::uint64_t round) { return {.round = round, .member = ow
 
 core::Outgoing message_to(paxos::MemberId to) { return {to, paxos::Message(paxos::Learn{})}; }
 
-core::StateBatch state_at(Revision applied) {
-    return {.rows = {}, .globals = {.applied = applied}};
-}
+core::StateBatch state_at(Revision applied) { return {.rows = {}, .globals = {.slot = {applied}}}; }
 
 // A disk on real files. What its writers report waits until the test says so: this is the core
 // thread.
@@ -41,7 +39,7 @@ protected:
     void open() {
         auto log = LogStore::open({folder_.path(), log_map_}, persistence::sample_identity());
         auto state = StateStore::open({folder_.path(), log.value().identity(), disk_map});
-        disk_ = std::make_unique<Disk>(std::move(log.value()), std::move(state.value()), 0,
+        disk_ = std::make_unique<Disk>(std::move(log.value()), std::move(state.value()), Slot{},
                                        [this](auto report) { post(std::move(report)); });
         disk_->released = [this](std::vector<core::Outgoing> messages) {
             for (const auto& message : messages) {
@@ -72,7 +70,7 @@ protected:
     paxos::Ballot promised_on_disk() { return disk_->log().recover({}).value().promised; }
     Revision applied_on_disk() {
         const auto globals = disk_->state().load([](const statemachine::Row&) {});
-        return globals.value().value_or(statemachine::Globals{}).applied;
+        return globals.value().value_or(statemachine::Globals{}).slot.number;
     }
 
     const std::uint64_t log_map_;
@@ -155,7 +153,7 @@ TEST_F(DiskTest, StartsNoCommitOfTheStateBeforeTheRecordsItRestsOnAreDurable) {
     disk_->commit_state(state_at(1));
     run_reports_until_idle();
     EXPECT_EQ(applied_on_disk(), 1U);
-    EXPECT_EQ(disk_->durable_applied(), 1U);
+    EXPECT_EQ(disk_->durable_slot().number, 1U);
 }
 
 // The tables do not know yet that they are chosen, and nothing else may come for hours.
@@ -316,7 +314,7 @@ TEST_F(CrowdedDisk, CutsNothingThatTheDurableStateLacks) {
 class DiskInstall : public DiskTest {
 protected:
     DiskInstall() : snapshot_({}, 8, {{.id = 1}, {.id = 2}}) {
-        for (Revision slot = 1; slot <= 6; ++slot) snapshot_.apply_noop(slot);
+        for (Revision slot = 1; slot <= 6; ++slot) snapshot_.apply_noop(Slot{slot});
         // By itself: what comes with a promise does not go by way of the journal.
         disk_->append({paxos::PromiseRecord{ballot(3)}}, {});
         run_reports_until_idle();
@@ -351,7 +349,7 @@ TEST_F(DiskInstall, LeavesWhatAMemberFindsThatStartsFromTheSnapshot) {
 
     ASSERT_TRUE(fresh && fresh->durable.has_value());
     EXPECT_EQ(fresh->boot, boot_ + 1);
-    EXPECT_EQ(disk_->durable_applied(), 6U);
+    EXPECT_EQ(disk_->durable_slot().number, 6U);
     expect_installed(*fresh->durable);
     EXPECT_EQ(disk_->snapshot()->applied(), 6U) << "and can be handed on";
 }

@@ -23,7 +23,7 @@ protected:
     }
     static Machine stored() {
         Machine machine = blank();
-        machine.apply(1, first_entry());
+        machine.apply(Slot{1}, first_entry());
         return machine;
     }
 
@@ -50,11 +50,11 @@ protected:
     std::uint64_t replays_through(const std::set<paxos::Slot>& skipped = {}) {
         Machine machine = stored();
         const auto replayed = replay_log(log, machine, skipped);
-        EXPECT_EQ(replayed.slots + 1, machine.applied());
-        return machine.applied();
+        EXPECT_EQ(replayed.slots + 1, machine.revision());
+        return machine.revision();
     }
     core::Core core_of(Machine machine, core::Replayed replayed) {
-        const paxos::Durable durable = log.recover({machine.applied()}, {}).value();
+        const paxos::Durable durable = log.recover({machine.revision()}, {}).value();
         return {{.self = {2}, .boot = 1, .seed = 1},
                 std::move(machine),
                 durable,
@@ -98,7 +98,7 @@ TEST_F(LogReplay, LeavesACoreAsIfItHadExecutedEverythingItself) {
 
     core::Replayed replayed = replay_log(log, machine, {});
 
-    ASSERT_EQ(machine.applied(), 10'000U);
+    ASSERT_EQ(machine.revision(), 10'000U);
     EXPECT_FALSE(replayed.disk_lacks_bootstrap);
     core::Core with_replay = core_of(std::move(machine), std::move(replayed));
     core::Core without_replay = core_of(stored(), {});

@@ -78,6 +78,16 @@ TEST_F(MemoryLimitFiles, GiveTheLimitAtTheRootOfACgroupNamespace) {
     EXPECT_EQ(read(), Found()) << "the process is outside of the namespace";
 }
 
+TEST_F(MemoryLimitFiles, CountTheProcessItselfWhileTheStatisticsOfItsCgroupLag) {
+    write("proc/self/cgroup", "0::/\n");
+    write("proc/self/mountinfo", "21 1 0:2 / /sys/fs/cgroup ro - cgroup2 cgroup2 rw\n");
+    write("sys/fs/cgroup/memory.max", "4000\n");
+    write("sys/fs/cgroup/memory.stat", "anon 100\n");
+    write("proc/self/status", "RssAnon:\t 3 kB\n");
+
+    EXPECT_EQ(read(), (Found{{Source::cgroup, 4'000, 3'072}}));
+}
+
 TEST_F(MemoryLimitFiles, PreferCgroupV1WhereItHasTheController) {
     write("proc/self/cgroup", "5:cpu:/\n4:blkio,memory:/a/b\n0::/\n");
     write("proc/self/mountinfo",

@@ -79,7 +79,7 @@ protected:
 
     std::shared_ptr<core::Backup> open_backup() {
         checkpointer.request_commit();
-        snapshots.request_backup(member.globals().applied, 0, std::chrono::seconds(30),
+        snapshots.request_backup(member.globals().slot.number, 0, std::chrono::seconds(30),
                                  [this](core::BackupResult result) { opened = std::move(result); });
         EXPECT_TRUE(run_until([this] { return opened.has_value(); }));
         return std::get<std::shared_ptr<core::Backup>>(std::exchange(opened, {}).value());
@@ -121,7 +121,7 @@ protected:
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{
         io.get_executor()};
     Clients clients{Clients::Callbacks{.post = poster(), .on_entered = [] {}}};
-    Disk disk{std::move(log_store), std::move(state_store), 0, poster()};
+    Disk disk{std::move(log_store), std::move(state_store), Slot{}, poster()};
     DiskMonitor monitor{member, lifecycle, disk};
     RequestDispatcher requests{member, lifecycle, monitor, clients};
     PeerNetwork network{io, options, member, lifecycle, disk, monitor, {.on_input = [] {}}};
@@ -178,14 +178,14 @@ TEST_F(LocalMemberTest, HasAStateBeforeDuringAndAfterACore) {
     EXPECT_TRUE(member.needs_bootstrap());
     member.begin_at(1'000, disk);
     EXPECT_FALSE(member.needs_bootstrap());
-    EXPECT_EQ(disk.durable_applied(), 1'000U);
+    EXPECT_EQ(disk.durable_slot().number, 1'000U);
 
     start_core();
-    EXPECT_EQ(member.globals().applied, 1'000U);
+    EXPECT_EQ(member.globals().slot.number, 1'000U);
 
     member.end_core(core::begun_at(member.blank_machine(), 2'000));
     EXPECT_TRUE(member.core() == nullptr);
-    EXPECT_EQ(member.globals().applied, 2'000U);
+    EXPECT_EQ(member.globals().slot.number, 2'000U);
 }
 
 TEST_F(BootstrapAgreementTest, EndsOnceEveryMemberHasProposedAndTheStateIsDurable) {
@@ -195,7 +195,7 @@ TEST_F(BootstrapAgreementTest, EndsOnceEveryMemberHasProposedAndTheStateIsDurabl
     const auto send = [&](paxos::MemberId, const proto::PeerMessage& message) {
         sent.push_back(std::get<proto::BootstrapBase>(message));
     };
-    const auto on_agreed = [&] { durable_at_the_end = disk.durable_applied(); };
+    const auto on_agreed = [&] { durable_at_the_end = disk.durable_slot().number; };
     BootstrapAgreement agreement(options, member, lifecycle, disk, {send, on_agreed});
 
     agreement.begin();
@@ -264,7 +264,7 @@ TEST_F(CheckpointerTest, MarksTheDirectoryAndCommitsOnDemand) {
 
 TEST_F(SnapshotServerTest, OpensABackupOnceTheStateOnDiskHasTheRevision) {
     start_serving();
-    const statemachine::Revision applied = member.globals().applied;
+    const statemachine::Revision applied = member.globals().slot.number;
 
     const auto backup = open_backup();
 

@@ -113,7 +113,7 @@ protected:
 
         Machine machine({}, 8, founders_of(identity_of(left)));
         for (std::uint64_t slot = 1; slot <= left.executed; ++slot) {
-            machine.apply(slot, entries.at(slot - 1));
+            machine.apply(Slot{slot}, entries.at(slot - 1));
         }
         StateStore::open({folder_of(left.member), identity_of(left), small_map})
             .value()
@@ -151,7 +151,7 @@ TEST_F(RecoveryTest, ExecutesWhatTheLogHasBeyondTheState) {
 
     const Recovery recovery = recovered(witnesses);
 
-    EXPECT_EQ(recovery.state.applied(), 6U);
+    EXPECT_EQ(recovery.state.revision(), 6U);
     EXPECT_EQ(value_of(recovery.state, "b"), "2");
     EXPECT_EQ(recovery.state.lock("deploy")->holders.at(0)->token, token);
     EXPECT_EQ(recovery.carried.sure, Slot{4});
@@ -176,7 +176,7 @@ TEST_F(RecoveryTest, TakesTheStateThatWentFurthestAndTheLogOfAnother) {
     const Recovery recovery = recovered(witnesses);
 
     EXPECT_EQ(witnesses[recovery.best].folder, ahead);
-    EXPECT_EQ(recovery.state.applied(), 6U);
+    EXPECT_EQ(recovery.state.revision(), 6U);
 }
 
 TEST_F(RecoveryTest, TakesTheEntryOfTheHighestBallot) {
@@ -206,7 +206,7 @@ TEST_F(RecoveryTest, SkipsWhatCannotBeDecodedOnlyWhereItIsTold) {
     const auto recovery = recover_from(witnesses, false, today, 0, {{3}, {7}, {8}, {9}});
 
     ASSERT_TRUE(recovery) << recovery.error().what;
-    EXPECT_EQ(recovery->state.applied(), 9U);
+    EXPECT_EQ(recovery->state.revision(), 9U);
     EXPECT_EQ(value_of(recovery->state, "b"), "behind it");
     EXPECT_THAT(recovery->skipped, ElementsAre(Slot{7}, Slot{9}));
     EXPECT_THAT(balance_of(*recovery).kept, Contains(HasSubstr("the command in slot 8, despite")));
@@ -241,7 +241,7 @@ TEST_F(RecoveryTest, IsNeededWhereAMajorityWouldNotGetPastASlot) {
         EXPECT_FALSE(recovery->could_go_on);
         EXPECT_EQ(recovery->stuck_at, Slot{5});
         EXPECT_THAT(recovery->lost, IsEmpty());
-        EXPECT_EQ(recovery->state.applied(), fill_gaps ? 6U : 4U);
+        EXPECT_EQ(recovery->state.revision(), fill_gaps ? 6U : 4U);
     }
 }
 
@@ -485,7 +485,7 @@ TEST_F(RecoveryTest, UsesNoStateThatAMajorityFoundWrong) {
     const auto recovery = recover_from(witnesses, false, today);
 
     EXPECT_EQ(witnesses[recovery->best].folder, behind);
-    EXPECT_EQ(recovery->state.applied(), 6U) << "its log is as good as any";
+    EXPECT_EQ(recovery->state.revision(), 6U) << "its log is as good as any";
     EXPECT_THAT(refusal({wrong}), HasSubstr("none of the directories has a readable state"));
 }
 
@@ -501,7 +501,7 @@ TEST_F(RecoveryTest, UsesWhatIsReadableOfADamagedDirectory) {
     const auto recovery = recover_from(witnesses, false, today);
 
     EXPECT_EQ(witnesses[recovery->best].folder, no_log);
-    EXPECT_EQ(recovery->state.applied(), 6U);
+    EXPECT_EQ(recovery->state.revision(), 6U);
     EXPECT_FALSE(recovery->could_go_on);
 }
 
@@ -702,8 +702,8 @@ TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
     Machine machine({}, 8, founders_of(log.identity()));
     const auto globals = store.load([&](Row row) { machine.load(std::move(row)); }).value();
     ASSERT_TRUE(machine.finish_load(*globals));
-    EXPECT_THAT(outcome.out, HasSubstr("above " + std::to_string(machine.applied())));
-    EXPECT_GT(machine.applied(), core::base_at(wall_now() - 60'000, 0)) << "it follows the clock";
+    EXPECT_THAT(outcome.out, HasSubstr("above " + std::to_string(machine.revision())));
+    EXPECT_GT(machine.revision(), core::base_at(wall_now() - 60'000, 0)) << "it follows the clock";
     EXPECT_EQ(machine.globals().level, statemachine::newest_level);
     EXPECT_NE(machine.globals().locks_paused_until, 0);
     EXPECT_EQ(value_of(machine, "b"), "2");

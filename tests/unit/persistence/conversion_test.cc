@@ -32,8 +32,7 @@ protected:
         rows.push_back({statemachine::policy_row("p"), std::make_shared<const statemachine::Policy>(
                                                            statemachine::Policy{.name = "p"})});
         model[rows.back().key] = proto::encode(rows.back().value);
-        write_state_in_tables(folder.path(), owner, rows,
-                              {{.applied = slot, .level = level}, slot});
+        write_state_in_tables(folder.path(), owner, rows, {{.slot = {slot}, .level = level}, slot});
     }
     std::string tables() const { return file_bytes(path_of("data.mdb")); }
     void expect_refusal(const std::string& reason) {

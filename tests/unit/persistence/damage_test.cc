@@ -233,7 +233,9 @@ TEST_F(DataDirectory, IsNotMadeAnewBesideAState) {
 
 TEST_F(DataDirectory, WithABlankLogBesideItsStateIsRefusedAndKeepsItsJournal) {
     fill();
-    { const StateStore state = StateStore::open({data, sample_identity(), small_map}).value(); }
+    {
+        const StateStore state = StateStore::open({data, sample_identity(), small_map}).value();
+    }
     write_file(log_file, "");
     const std::string journal = file_bytes(data / "log" / "journal");
 
@@ -341,13 +343,17 @@ TEST_F(DataDirectory, WithoutItsJournalIsRefused) {
 // Each would pass for one in which everything has settled, and what it does not hold, acknowledged
 // or not, for what never was.
 TEST_F(DataDirectory, WithAJournalThatIsNotItsOwnOrWasSetBackIsRefused) {
-    { LogStore log = open().value(); }
+    {
+        LogStore log = open().value();
+    }
     const fs::path journal = data / "log" / "journal";
     const std::string older = file_bytes(journal);
     const std::string blank(2 * Journal::half_bytes, '\0');
     Identity another = sample_identity();
     another.incarnation += 1;
-    { LogStore log = LogStore::open({folder.path() / "other", small_map}, another).value(); }
+    {
+        LogStore log = LogStore::open({folder.path() / "other", small_map}, another).value();
+    }
     const std::string foreign = file_bytes(folder.path() / "other" / "log" / "journal");
     const auto expect_refused = [&](const std::string& content) {
         const std::string own = file_bytes(journal);
@@ -657,7 +663,7 @@ TEST_F(Storage, OfTheStateEndsTheProcessToo) {
     const auto fail = [this] {
         StateStore state = StateStore::open({data, sample_identity(), small_map}).value();
         fs::create_directory(data / "state/1-1.rows.new");
-        state.commit({}, {.applied = 1});
+        state.commit({}, {.slot = {1}});
     };
 
     EXPECT_EXIT(fail(), ExitedWithCode(storage_exit_code),
@@ -679,7 +685,7 @@ TEST_F(Storage, OfTheStateWithABlankPageIsAsOneThatCannotBeRead) {
                             std::make_shared<const statemachine::KeyValue>(statemachine::KeyValue{
                                 .key = key, .value = std::string(900, 'v')})});
         }
-        write_state_in_tables(data, sample_identity(), rows, {{.applied = 1}});
+        write_state_in_tables(data, sample_identity(), rows, {{.slot = {1}}});
     }
     const fs::path file = data / "state" / "data.mdb";
     std::string bytes = file_bytes(file);

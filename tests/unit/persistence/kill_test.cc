@@ -61,7 +61,7 @@ void commit_batch(Stores& stores, std::uint64_t batch) {
     const std::string key = "batch";
     const Row row{{Table::keys, key},
                   std::make_shared<const KeyValue>(KeyValue{.key = key, .modified = last.number})};
-    stores.state.commit(std::span(&row, 1), {.applied = last.number});
+    stores.state.commit(std::span(&row, 1), {.slot = {last.number}});
     if (last.number > 100) stores.log.cut({last.number - 100});
 }
 
@@ -71,7 +71,7 @@ void write_until_killed(const std::filesystem::path& folder) {
     const auto done = stores.log.recover({stores.state.load([](const statemachine::Row&) {})
                                               .value()
                                               .value_or(statemachine::Globals{})
-                                              .applied});
+                                              .slot.number});
     // Meanwhile the log is kept, so that often enough both halves of its journal are in use.
     std::atomic<bool> ended{false};
     std::thread keeper([&] {
@@ -158,7 +158,7 @@ TEST(KilledWriter, LosesNothingThatItAcknowledgedAndNothingInHalves) {
             EXPECT_EQ(row.key.key, "batch");
             modified = std::get<statemachine::Ptr<statemachine::KeyValue>>(row.value)->modified;
         });
-        const Slot applied{globals.value().value().applied};
+        const Slot applied{globals.value().value().slot.number};
         EXPECT_EQ(modified, applied.number) << "the rows are those of the applied slot";
         const Durable durable = stores.log.recover(applied).value();
 

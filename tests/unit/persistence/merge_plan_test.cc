@@ -14,9 +14,18 @@ TEST(MergePlan, AllowsLessObsoleteDataWhenSpaceIsShort) {
                    .stale_bytes_max() >>
                20U;
     };
-    EXPECT_EQ(allowed(10'000), 80U);
+    EXPECT_EQ(allowed(10'000), 176U);
     EXPECT_EQ(allowed(200), 20U);
     EXPECT_EQ(allowed(100), 10U);
+}
+
+TEST(MergePlan, AllowsASmallStateNoExtraObsoleteDataAndALargeOne256MiB) {
+    const auto allowed = [](std::uint64_t live_mib) {
+        const MergePlan plan{.live_bytes = live_mib << 20U, .limit_bytes = 100ULL << 30U};
+        return plan.stale_bytes_max() >> 20U;
+    };
+    EXPECT_EQ(allowed(32), 32U);
+    EXPECT_EQ(allowed(1'000), 1'256U);
 }
 
 TEST(MergePlan, MergesBeforeACommitTakesTheSpaceForIt) {
@@ -47,8 +56,8 @@ TEST(MergePlan, KeepsFilesFewWithWhatFits) {
     files.resize(MergePlan::files_max + 1, 300);
     const MergePlan plan{.file_bytes = files};
 
-    EXPECT_EQ(plan.newest_merged(30'000), 13U);
-    EXPECT_EQ(plan.newest_merged(5'000), 10U);
+    EXPECT_EQ(plan.newest_merged(30'000), MergePlan::files_max + 1);
+    EXPECT_EQ(plan.newest_merged(5'000), MergePlan::files_max - 2);
     EXPECT_EQ(plan.newest_merged(500), 0U);
 }
 

@@ -91,6 +91,22 @@ TEST_F(StateInFiles, WritesLittleForASmallCommit) {
     expect_model(open());
 }
 
+TEST_F(StateInFiles, MergesAllFilesOnceAfterAnErasureAlsoAfterARestart) {
+    commit(many(10, 100));
+    const auto commit_with_erasure = [this, erasure = slot + 1] {
+        const auto rows = rows_for({{"k3", 5}});
+        store().commit(rows, {.slot = {slot}, .erased_at = erasure});
+    };
+    commit_with_erasure();
+    expect_model(open());
+
+    tidy();
+    commit_with_erasure();
+    tidy();
+
+    EXPECT_THAT(names(), ElementsAre("1-2.rows", "3-3.rows"));
+}
+
 TEST_F(StateInFiles, KeepsARowDeletedThroughAMergeOfTheNewerFiles) {
     commit(many(10, 10'000));
     commit({{"k3", std::nullopt}});
@@ -98,7 +114,7 @@ TEST_F(StateInFiles, KeepsARowDeletedThroughAMergeOfTheNewerFiles) {
 
     tidy();
 
-    EXPECT_THAT(names(), ElementsAre("1-1.rows", "2-13.rows"));
+    EXPECT_THAT(names(), ElementsAre("1-1.rows", "2-17.rows"));
     expect_model(open());
 }
 
@@ -316,7 +332,7 @@ TEST_F(StateInFiles, AsksForAllRowsWhenAMergeFindsCorruption) {
     ASSERT_TRUE(store().wants_all_rows(1'000));
     EXPECT_FALSE(store().wants_all_rows(1ULL << 60U)) << "no volume has space for these rows";
     const auto rows = rows_for(many(20, 3));
-    store().write_anew(rows, {.applied = slot});
+    store().write_anew(rows, {.slot = {slot}});
     EXPECT_FALSE(store().damage());
     EXPECT_THAT(names(), ElementsAre("1-4.rows"));
     expect_model(open());
@@ -390,7 +406,7 @@ TEST_F(StateInFiles, LetsItsWriterPauseBetweenLargeRows) {
     commit(many(keys, 200'000));
     const auto rows = rows_for(many(keys, 200'000));
 
-    store().commit(rows, {.applied = slot}, count);
+    store().commit(rows, {.slot = {slot}}, count);
     EXPECT_GE(std::exchange(calls, 0), keys);
 
     ASSERT_TRUE(store().wants_tidying());

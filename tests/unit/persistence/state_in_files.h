@@ -47,12 +47,12 @@ protected:
     }
     void commit(const Changes& changes) {
         const auto rows = rows_for(changes);
-        store().commit(rows, {.applied = slot});
+        store().commit(rows, {.slot = {slot}});
     }
     void replace(const Changes& changes) {
         model.clear();
         const auto rows = rows_for(changes);
-        store().replace(rows, {.applied = slot});
+        store().replace(rows, {.slot = {slot}});
     }
     void tidy() {
         while (store().wants_tidying()) store().tidy();
@@ -84,7 +84,7 @@ protected:
         const auto globals = state.load(
             [&](const statemachine::Row& row) { found[row.key] = proto::encode(row.value); });
         ASSERT_TRUE(globals) << globals.error().what;
-        EXPECT_EQ(globals->value_or(statemachine::Globals{}).applied, slot);
+        EXPECT_EQ(globals->value_or(statemachine::Globals{}).slot.number, slot);
         EXPECT_TRUE(found == model) << found.size() << " rows for " << model.size();
     }
 

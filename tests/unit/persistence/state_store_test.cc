@@ -64,8 +64,8 @@ TEST_F(State, ThatIsFreshHoldsNothing) {
 
 TEST_F(State, IsAsBeforeAfterAKillDuringACommit) {
     const Row key = key_row("k", "v");
-    const Globals before{.applied = 1, .alpha = 8};
-    const Globals after{.applied = 2, .alpha = 8};
+    const Globals before{.slot = {1}, .alpha = 8};
+    const Globals after{.slot = {2}, .alpha = 8};
     const std::vector<Row> large{key_row("large", std::string(200'000, 'v'))};
     store().commit(std::vector<Row>{key}, before);
 
@@ -79,7 +79,7 @@ TEST_F(State, IsAsBeforeAfterAKillDuringACommit) {
 }
 
 TEST_F(State, GivesBackTheRowsAndTheGlobalsTheyBelongTo) {
-    const Globals globals{.applied = 40, .time = 7, .alpha = 8, .rows_hash = 9};
+    const Globals globals{.slot = {40}, .time = 7, .alpha = 8, .rows_hash = 9};
     const Row session{{Table::sessions, std::string(8, '\1')},
                       std::make_shared<const Session>(Session{.id = 3, .name = "worker"})};
     const Row key = key_row("k", "v");
@@ -96,11 +96,11 @@ TEST_F(State, GivesBackTheRowsAndTheGlobalsTheyBelongTo) {
 // of one slot.
 TEST_F(State, IsAtAnyMomentThatOfOneSlot) {
     StateStore state = store();
-    state.commit(std::vector<Row>{key_row("k", "v", 1)}, {.applied = 1});
+    state.commit(std::vector<Row>{key_row("k", "v", 1)}, {.slot = {1}});
     std::atomic<bool> done = false;
     std::thread writer([&] {
         for (Revision slot = 2; slot <= 60; ++slot) {
-            state.commit(std::vector<Row>{key_row("k", "v", slot)}, {.applied = slot});
+            state.commit(std::vector<Row>{key_row("k", "v", slot)}, {.slot = {slot}});
         }
         done = true;
     });
@@ -110,7 +110,7 @@ TEST_F(State, IsAtAnyMomentThatOfOneSlot) {
         const auto reader = state.snapshot().value();
         const auto row = proto::decode_row(Table::keys, reader->read({}, 1'000)->rows.at(0).value);
         const Revision modified = std::get<Ptr<KeyValue>>(*row)->modified;
-        EXPECT_EQ(reader->globals().applied, modified);
+        EXPECT_EQ(reader->globals().slot.number, modified);
         seen.insert(modified);
     }
     writer.join();
@@ -126,7 +126,7 @@ TEST_F(State, GivesKeysAsViews) {
         rows.push_back(key_row(std::to_string(number),
                                std::string(bytes, static_cast<char>('a' + number % 26))));
     }
-    state.commit(rows, {.applied = 1});
+    state.commit(rows, {.slot = {1}});
     std::size_t next = 0;
     std::size_t views = 0;
     const auto expect_next = [&](const KeyView& key) {
@@ -151,10 +151,10 @@ TEST_F(State, GivesKeysAsViews) {
 
 TEST_F(State, MovesItsAppliedSlotWithoutAnyRow) {
     StateStore state = store();
-    state.commit({}, {.applied = 4});
-    state.commit({}, {.applied = 5});
+    state.commit({}, {.slot = {4}});
+    state.commit({}, {.slot = {5}});
 
-    EXPECT_EQ(state.load([](const Row&) {}).value()->applied, 5U);
+    EXPECT_EQ(state.load([](const Row&) {}).value()->slot.number, 5U);
 }
 
 TEST_F(State, IsAlwaysWhatTheLastCommitLeft) {
@@ -187,7 +187,7 @@ TEST_F(State, IsAlwaysWhatTheLastCommitLeft) {
                 model[key] = proto::encode(row.value);
             }
         }
-        state->commit(rows, {.applied = applied});
+        state->commit(rows, {.slot = {applied}});
         if (prng.chance(20)) {
             state.reset();
             state = store();
@@ -203,7 +203,7 @@ TEST_F(State, TakesTheLongestKeysAndValues) {
     const Row value = key_row(name, std::string(value_bytes_max, 'v'));
     StateStore state = store();
 
-    state.commit(std::vector<Row>{waiter, value}, {.applied = 1});
+    state.commit(std::vector<Row>{waiter, value}, {.slot = {1}});
 
     EXPECT_EQ(rows_of(state).size(), 2U);
 }
@@ -246,12 +246,12 @@ std::vector<Row> many_rows(Prng& prng, Revision applied) {
 TEST_F(State, IsHandedOnInPiecesAsItWasAtOneSlot) {
     Prng prng(2);
     StateStore state = store();
-    state.commit(many_rows(prng, 5), {.applied = 5});
+    state.commit(many_rows(prng, 5), {.slot = {5}});
     const Rows then = rows_of(state);
     const auto reader = state.snapshot().value();
-    state.commit(many_rows(prng, 6), {.applied = 6});
+    state.commit(many_rows(prng, 6), {.slot = {6}});
 
-    EXPECT_EQ(reader->globals().applied, 5U);
+    EXPECT_EQ(reader->globals().slot.number, 5U);
     EXPECT_EQ(read_all(*reader, 1), then) << "row by row";
     EXPECT_EQ(read_all(*reader, 10'000), then);
     EXPECT_EQ(read_all(*reader, 10 << 20), then) << "all at once";
@@ -267,7 +267,7 @@ TEST_F(State, IsHandedOnTableByTableInTheirOrder) {
         {{Table::holders, std::string(8, '\1') + "l"},
          std::make_shared<const Holder>(Holder{.lock = "l", .session = 1})}};
     StateStore state = store();
-    state.commit(rows, {.applied = 5});
+    state.commit(rows, {.slot = {5}});
     const auto reader = state.snapshot().value();
 
     const auto whole = reader->read({}, 1 << 20);
@@ -284,7 +284,7 @@ TEST_F(State, StaysWholeOverLargeCommitsBesideReaders) {
         for (int key = 10'000; key < 15'000; ++key) {
             rows.push_back(key_row(std::to_string(key), std::to_string(slot)));
         }
-        state.commit(rows, {.applied = slot});
+        state.commit(rows, {.slot = {slot}});
     };
     commit(1);
     const Rows first = rows_of(state);
@@ -302,13 +302,13 @@ TEST_F(State, StaysWholeOverLargeCommitsBesideReaders) {
     other.join();
 
     EXPECT_EQ(read_all(*state.snapshot().value(), 1 << 20), rows_of(state));
-    EXPECT_EQ(state.snapshot().value()->globals().applied, 8U);
+    EXPECT_EQ(state.snapshot().value()->globals().slot.number, 8U);
 }
 
 TEST_F(State, IsHandedOnByOtherThreads) {
     Prng prng(3);
     StateStore state = store();
-    state.commit(many_rows(prng, 5), {.applied = 5});
+    state.commit(many_rows(prng, 5), {.slot = {5}});
     const Rows then = rows_of(state);
     std::unique_ptr<StateReader> reader;
     Rows found;
@@ -324,7 +324,7 @@ TEST_F(State, ThatIsFreshOrEmptyIsHandedOnLikewise) {
     StateStore state = store();
     EXPECT_EQ(state.snapshot().value(), nullptr);
 
-    state.commit({}, {.applied = 1});
+    state.commit({}, {.slot = {1}});
     const auto piece = state.snapshot().value()->read({}, 1'000);
 
     EXPECT_TRUE(piece->last);
@@ -334,7 +334,7 @@ TEST_F(State, ThatIsFreshOrEmptyIsHandedOnLikewise) {
 TEST_F(State, ThatIsReplacedHoldsWhatReplacedItAndNothingElse) {
     Prng prng(4);
     StateStore state = store();
-    state.commit(many_rows(prng, 5), {.applied = 5});
+    state.commit(many_rows(prng, 5), {.slot = {5}});
     EXPECT_EQ(state.replaced(), 0U);
     const Rows then = rows_of(state);
     const auto before = state.snapshot().value();
@@ -342,17 +342,17 @@ TEST_F(State, ThatIsReplacedHoldsWhatReplacedItAndNothingElse) {
     Rows expected;
     for (const auto& row : rows) expected[row.key] = proto::encode(row.value);
 
-    state.replace(rows, {.applied = 90, .alpha = 8});
+    state.replace(rows, {.slot = {90}, .alpha = 8});
 
     EXPECT_EQ(rows_of(state), expected);
-    EXPECT_EQ(state.load([](const Row&) {}).value()->applied, 90U);
+    EXPECT_EQ(state.load([](const Row&) {}).value()->slot.number, 90U);
     EXPECT_EQ(read_all(*before, 1'000), then) << "who reads the old one reads on";
-    state.commit(std::vector<Row>{key_row("k", "v", 91)}, {.applied = 91});
+    state.commit(std::vector<Row>{key_row("k", "v", 91)}, {.slot = {91}});
     EXPECT_EQ(state.replaced(), 90U);
 }
 
 TEST_F(State, OfAnotherOwnerIsRefused) {
-    store().commit({}, {.applied = 1});
+    store().commit({}, {.slot = {1}});
     Identity stranger = sample_identity();
     stranger.incarnation = 1;
 
@@ -362,7 +362,7 @@ TEST_F(State, OfAnotherOwnerIsRefused) {
 }
 
 TEST_F(State, IsNotChangedByBeingOpenedAndRead) {
-    store().commit(std::vector<Row>{key_row("k", "v")}, {.applied = 1});
+    store().commit(std::vector<Row>{key_row("k", "v")}, {.slot = {1}});
     const std::string before = file_bytes(folder.path() / "state/data.mdb");
 
     EXPECT_EQ(rows_of(store()).size(), 1U);

@@ -52,7 +52,7 @@ protected:
         }
         store.commit(std::vector<Record>{PrefixRecord{{2}}});
         remember(store, 3, {.incarnation = 5, .boot = 2, .mutual = true});
-        state().commit(std::vector<Row>{surviving_row("k", "marked row")}, {.applied = applied});
+        state().commit(std::vector<Row>{surviving_row("k", "marked row")}, {.slot = {applied}});
     }
 
     std::string refusal() {
@@ -89,7 +89,7 @@ TEST_F(SurvivorTest, TellsWhatAStartWouldFind) {
 
     EXPECT_EQ(survivor.identity(), sample_identity());
     EXPECT_THAT(keys_of(survivor), ElementsAre("k"));
-    EXPECT_EQ(state_there.globals->applied, 1U);
+    EXPECT_EQ(state_there.globals->slot.number, 1U);
     EXPECT_EQ(found.marks.boot, 1U);
     EXPECT_EQ(found.durable.promised, (Ballot{9, {3}}));
     EXPECT_EQ(found.durable.chosen_prefix, Slot{2});
@@ -211,7 +211,7 @@ TEST_F(SurvivorTest, HasNoStateOfAnotherMemberThanItsLog) {
     Identity other = sample_identity();
     other.member = 3;
     fs::remove_all(data / "state");
-    StateStore::open({data, other, small_map}).value().commit({}, {.applied = 1});
+    StateStore::open({data, other, small_map}).value().commit({}, {.slot = {1}});
 
     const Survivor survivor = Survivor::open(data).value();
 
@@ -236,7 +236,7 @@ TEST_F(SurvivorTest, TellsWhyNoStartServesIt) {
 // What a log accepted under a state that came from elsewhere may be anything.
 TEST_F(SurvivorTest, DoesNotTakeEntriesUnderAStateThatCameFromElsewhere) {
     leave_a_member(1);
-    state().replace(std::vector<Row>{surviving_row("k", "from elsewhere")}, {.applied = 3});
+    state().replace(std::vector<Row>{surviving_row("k", "from elsewhere")}, {.slot = {3}});
 
     const Survivor survivor = Survivor::open(data).value();
     const auto state_there = survivor.load_state([](const Row&) {}).value();
@@ -255,7 +255,7 @@ protected:
 
     std::optional<StorageError> make() {
         return make_member({data, sample_identity()}, std::vector<Row>{surviving_row("k", "v")},
-                           Globals{.applied = base});
+                           Globals{.slot = {base}});
     }
     std::string refusal() {
         const auto error = make();
@@ -273,11 +273,11 @@ TEST_F(NewMemberTest, BeginsWithTheStateAndNoLogBelowIt) {
     const StateStore state = StateStore::open({data, log.identity(), small_map}).value();
     std::vector<std::string> keys;
     const auto globals = state.load([&](const Row& row) { keys.push_back(row.key.key); }).value();
-    const Durable durable = log.recover({globals->applied}, {state.replaced()}).value();
+    const Durable durable = log.recover({globals->slot.number}, {state.replaced()}).value();
 
     EXPECT_EQ(log.identity(), sample_identity());
     EXPECT_THAT(keys, ElementsAre("k"));
-    EXPECT_EQ(globals->applied, base);
+    EXPECT_EQ(globals->slot.number, base);
     EXPECT_EQ(durable.chosen_prefix, Slot{base});
     EXPECT_EQ(log.oldest(), Slot{base + 1});
     EXPECT_THAT(durable.log, IsEmpty());

@@ -544,6 +544,7 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                                                     .expires_at = 3,
                                                                     .outcome = outcome}));
     }
+    rows.emplace_back(Table::segments, std::make_shared<const LogSegment>(3, "records"));
     return rows;
 }
 
@@ -562,7 +563,7 @@ Hello hello_sample() {
 
 Globals globals_sample() {
     return {
-        .applied = 1,
+        .slot = {1},
         .time = 2,
         .leader_start = 3,
         .founded_at = 9,
@@ -589,7 +590,11 @@ Globals globals_sample() {
         .locks_paused_until = 19,
         .longest_leases = {20, 21, 22},
         .member_keys = {{3, "AB", true}},
-        .request_windows = {{1, 23, 24, "CD"}}};
+        .request_windows = {{1, 23, 24, "CD"}},
+        .batched = 25,
+        .next_segment = 26,
+        .open_segment = "EF",
+        .erased_at = 27};
 }
 
 Entry random_entry(Prng& prng) {

@@ -81,6 +81,8 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_TRUE(equal(*delay, *decoded));
         } else if (const auto* gap = std::get_if<Ptr<HistoryGap>>(&value)) {
             EXPECT_TRUE(equal(*gap, *decoded));
+        } else if (const auto* segment = std::get_if<Ptr<LogSegment>>(&value)) {
+            EXPECT_TRUE(equal(*segment, *decoded));
         } else if (const auto* write = std::get_if<Ptr<WriteRecord>>(&value)) {
             EXPECT_TRUE(equal(*write, *decoded));
         } else if (const auto* change = std::get_if<Ptr<Change>>(&value)) {
@@ -142,7 +144,7 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_EQ(after.outcome, before.outcome);
         }
     }
-    EXPECT_EQ(compared, 32U);
+    EXPECT_EQ(compared, 33U);
 }
 
 TEST(RowCodec, RefusesAnUnknownTableAndARecordWithoutItsOutcome) {

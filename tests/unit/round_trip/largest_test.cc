@@ -79,7 +79,7 @@ TEST_F(LargestChange, TakesALockFromTheMostHoldersOfLevel8AndStaysInTheHistory) 
     EXPECT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], limits.grants_per_command);
     desk.gateway.read({.stale = true},
                       [](const Machine* state, const std::optional<core::Failure>&) {
-                          EXPECT_LT(state->globals().history_floor, state->applied());
+                          EXPECT_LT(state->globals().history_floor, state->revision());
                       });
     store();
 }
@@ -135,7 +135,7 @@ TEST_F(LargestChange, EndsASessionThatHoldsLongNamesWithTheLargestValues) {
     statemachine::SessionId session = 0;
     desk.gateway.read({.stale = true},
                       [&](const Machine* state, const std::optional<core::Failure>&) {
-                          session = state->applied();
+                          session = state->revision();
                       });
     // The values come last, so that one command releases all keys and three such values.
     for (std::size_t i = 0; i < limits.ended_per_command; ++i) {

@@ -186,7 +186,7 @@ void RequestGenerator::add_condition(const Machine& state) {
     if (!prng_.chance(30)) return;
     std::string tags;
     for (auto count = around(1, 128); count > 0; --count) {
-        tags += (tags.empty() ? "\"" : ",\"") + std::to_string(state.applied() + count) + '"';
+        tags += (tags.empty() ? "\"" : ",\"") + std::to_string(state.revision() + count) + '"';
     }
     add_header(prng_.chance(20) ? "if-match" : "if-none-match", tags);
 }
@@ -312,7 +312,7 @@ std::string RequestGenerator::condition(const Machine& state) {
     const std::string key = field("key", text_of(name('k')));
     switch (kind) {
         case 1:
-            return '{' + key + ',' + field("revision", std::to_string(state.applied())) + '}';
+            return '{' + key + ',' + field("revision", std::to_string(state.revision())) + '}';
         case 2:
             return '{' + key + ',' + field("value", text_of("v")) + '}';
         default:
@@ -376,7 +376,7 @@ void RequestGenerator::roll_back(const Machine& state) {
     std::vector<std::string> fields{
         field(one ? "key" : "prefix", text_of(one || prng_.chance(50) ? name('k') : "k/")),
         field("to_revision",
-              std::to_string(state.applied() - std::min(state.applied(), prng_.below(60))))};
+              std::to_string(state.revision() - std::min(state.revision(), prng_.below(60))))};
     if (prng_.chance(50)) {
         fields.push_back(field("reason", text_of(text(statemachine::label_bytes_max))));
     }

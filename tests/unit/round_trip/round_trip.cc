@@ -57,7 +57,8 @@ public:
     explicit Reader(std::unique_ptr<persistence::StateReader> reader)
         : reader_(std::move(reader)) {}
 
-    std::uint64_t applied() const override { return reader_->globals().applied; }
+    std::uint64_t applied() const override { return reader_->globals().slot.number; }
+    statemachine::Revision revision() const override { return reader_->globals().revision(); }
     statemachine::FormatLevel level() const override { return reader_->globals().level; }
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
         auto piece = reader_->read(after, proto::snapshot_chunk_bytes);

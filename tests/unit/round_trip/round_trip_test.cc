@@ -41,7 +41,7 @@ void send_requests(std::uint64_t seed, Coverage& coverage) {
     RoundTrip round_trip;
     // The watch history is short, so that it gets gaps.
     Desk desk({.access = {.peers_need_tls = true}},
-              {.history_changes = 64, .retained_history_bytes = 100'000});
+              {.history_changes = 64, .retained_history_bytes = 5'000, .segment_bytes = 2'000});
     desk.gateway.refuses_what_the_level_lacks = true;
     desk.gateway.on_applied = [&round_trip](const auto& entry, const auto& applied) {
         round_trip.take(entry, applied);
@@ -90,7 +90,7 @@ TEST(RoundTripTest, PreservesEverythingThatTheApiAccepts) {
     }
     if (seeds < 6) return;  // Fewer seeds do not cover every command and table.
     EXPECT_EQ(coverage.commands.size(), std::variant_size_v<statemachine::Command>);
-    EXPECT_EQ(coverage.tables.size(), static_cast<std::size_t>(statemachine::Table::gaps));
+    EXPECT_EQ(coverage.tables.size(), static_cast<std::size_t>(statemachine::Table::segments));
     EXPECT_GT(coverage.refused, 100);
 }
 

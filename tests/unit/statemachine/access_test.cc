@@ -131,10 +131,10 @@ TEST_F(Access, RequiresTheHistoryVerbForARollbackConditionFromLevel7On) {
     const Caller writer = add_identity("writer", {{Realm::config, "", verb::read | verb::write}});
     const Caller historian =
         add_identity("historian", {{Realm::config, "", verbs_of(Realm::config)}});
-    const Revision old = driver.machine().applied();
+    const Revision old = driver.machine().revision();
     for (const char* value : {"one", "two"}) as(socket, PutKey{.key = "k", .value = value});
     as(socket, ErasePast{"k"});
-    const RollBack back{.target = "a", .to = driver.machine().applied(), .if_as_at = old};
+    const RollBack back{.target = "a", .to = driver.machine().revision(), .if_as_at = old};
 
     for (const FormatLevel level : {consul_level, files_level}) {
         driver.run(RaiseLevel{level, driver.machine().globals().epochs.back().number});
@@ -148,7 +148,7 @@ TEST_F(Access, RequiresTheHistoryVerbForEveryRollbackFromLevel9On) {
     const Caller writer = add_identity("writer", {{Realm::config, "", verb::read | verb::write}});
     for (const FormatLevel level : {tenant_level, one_holder_level}) {
         driver.run(RaiseLevel{level, driver.machine().globals().epochs.back().number});
-        const RollBack back{.target = "a", .to = driver.machine().applied()};
+        const RollBack back{.target = "a", .to = driver.machine().revision()};
 
         EXPECT_EQ(is_denied(as(writer, back)), level == one_holder_level);
     }
@@ -158,7 +158,7 @@ TEST_F(Access, ReadsFromTheRevisionOfTheGrantWhateverElseChanges) {
     driver.run(RaiseLevel{one_holder_level, driver.machine().globals().epochs.back().number});
     const auto set = [&](AccessChange what) {
         change(std::move(what));
-        return driver.machine().applied();
+        return driver.machine().revision();
     };
     const auto readable_from = [&](const char* key) {
         return driver.machine().access()->rights_of_name("app")->readable_from(key, false);

@@ -9,7 +9,7 @@ namespace gavel::statemachine {
 
 Entry Chance::entry(const Machine& machine) {
     Entry entry{.request = request(machine),
-                .stamp = static_cast<TimeMs>(10'000 + machine.applied() * 50) -
+                .stamp = static_cast<TimeMs>(10'000 + machine.revision() * 50) -
                          static_cast<TimeMs>(prng_.below(200)),
                 .command = command(machine),
                 .spares_room = prng_.chance(5)};
@@ -68,7 +68,7 @@ void Chance::add_level_4(const Machine& machine, Entry& entry) {
     auto* back = std::get_if<RollBack>(&entry.command);
     if (back != nullptr && percent(50))
         back->if_as_at =
-            machine.applied() + 1 - prng_.below(std::min<Revision>(machine.applied(), 30) + 1);
+            machine.revision() + 1 - prng_.below(std::min<Revision>(machine.revision(), 30) + 1);
 }
 
 void Chance::add_level_5(Entry& entry) {
@@ -163,8 +163,8 @@ std::string Chance::sequenced_key(const Machine& machine) {
     std::uint64_t& latest = sequences_.try_emplace(client, 2).first->second;
     if (percent(80)) ++latest;
     const std::uint64_t sequence = percent(10) ? latest - 1 : latest;
-    const Revision revision =
-        percent(75) ? machine.applied() + (percent(5) ? 1 : 0) : prng_.below(machine.applied() + 1);
+    const Revision revision = percent(75) ? machine.revision() + (percent(5) ? 1 : 0)
+                                          : prng_.below(machine.revision() + 1);
     return "gavel-seq." + client + '.' + std::to_string(sequence) + '.' + std::to_string(revision);
 }
 
@@ -406,7 +406,7 @@ Command Chance::command(const Machine& machine) {
         case 18: {
             const auto back = prng_.below(25);
             RollBack command{.target = prng_.chance(50) ? key : "key/",
-                             .to = machine.applied() + 2 - std::min(machine.applied() + 2, back),
+                             .to = machine.revision() + 2 - std::min(machine.revision() + 2, back),
                              .guard = guard(machine),
                              .reason = name("r", 3)};
             command.is_prefix = !prng_.chance(40);

@@ -48,7 +48,8 @@ inline constexpr Limits tight{.sessions = 5,
                               .retained_history_ms = 2'500,
                               .history_gaps = 4,
                               .operator_reserve = 1,
-                              .issuers = 2};
+                              .issuers = 2,
+                              .segment_bytes = 300};
 
 // Random commands over a handful of names, sessions and tokens, many of them senseless, some of
 // them repeats.

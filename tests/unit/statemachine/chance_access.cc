@@ -193,7 +193,7 @@ Command Chance::access_change(const Machine& machine) {
     }
     if (dice < 60 && percent(15)) {
         command.precondition = {static_cast<Precondition::Kind>(prng_.below(5)),
-                                {machine.applied() - prng_.below(machine.applied())}};
+                                {machine.revision() - prng_.below(machine.revision())}};
     }
     return command;
 }

@@ -145,7 +145,7 @@ TEST_F(Retry, KeepsAnOutcomeThatOnlyDescribesThePast) {
 TEST_F(Retry, IsAsOfTheCurrentRevisionIfItReportsAGrant) {
     driver.lock("x", one);
     first(AcquireLock{.name = "x", .session = two, .wait = 1'000});
-    const Revision requested = driver.machine().applied();
+    const Revision requested = driver.machine().revision();
     driver.run(ReleaseLock{.name = "x", .session = one});
     const Token token = driver.machine().holder("x", two)->token;
 

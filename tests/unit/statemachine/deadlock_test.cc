@@ -173,7 +173,7 @@ bool comes_to_an_end(Machine state) {
         for (const auto& [id, session] : state.sessions()) sessions.push_back(id);
         for (const SessionId id : sessions) {
             if (!state.waited_for_by(id).empty()) continue;
-            state.apply(state.applied() + 1, {.command = EndSession{id}});
+            state.apply(state.slot().next(), {.command = EndSession{id}});
             moved = true;
         }
     }
@@ -224,7 +224,7 @@ TEST_P(RandomWaits, AreRefusedExactlyWhenTheyWouldNeverEnd) {
 
         if (std::holds_alternative<Deadlock>(outcome)) {
             const auto instead =
-                unwatched.apply(unwatched.applied() + 1, {.stamp = driver.now(), .command = next});
+                unwatched.apply(unwatched.slot().next(), {.stamp = driver.now(), .command = next});
             ASSERT_TRUE(std::holds_alternative<LockQueued>(instead.outcome));
             ASSERT_FALSE(comes_to_an_end(std::move(unwatched))) << "command " << i;
             ++refused;

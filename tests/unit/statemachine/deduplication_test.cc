@@ -42,7 +42,7 @@ protected:
         return "gavel-seq." + std::string(16, client) + '.' + std::to_string(sequence) + '.' +
                std::to_string(revision);
     }
-    Revision now() const { return driver.machine().applied(); }
+    Revision now() const { return driver.machine().revision(); }
     DeduplicationUsage use() const { return driver.machine().deduplication_use(); }
 
     void fill_with_plain_keys() {

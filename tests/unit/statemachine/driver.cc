@@ -12,7 +12,7 @@ Driver::Driver(Limits limits)
     : machine_(limits, 8, {{.id = 1, .name = "n1"}, {.id = 2, .name = "n2"}}) {}
 
 Applied Driver::run(const Entry& entry) {
-    Applied applied = machine_.apply(next_slot(), entry);
+    Applied applied = machine_.apply(Slot{next_slot()}, entry);
     machine_.check_invariants();
     std::set<RowKey> seen;
     for (const Row& row : applied.changed) {
@@ -30,7 +30,7 @@ Applied Driver::run(Command command) {
     return run(Entry{.stamp = now_, .command = std::move(command)});
 }
 
-void Driver::noop() { machine_.apply_noop(next_slot()); }
+void Driver::noop() { machine_.apply_noop(Slot{next_slot()}); }
 
 SessionId Driver::open(DurationMs lock_delay) {
     return std::get<SessionOpened>(

@@ -31,7 +31,7 @@ public:
 
     void pass(DurationMs duration) { now_ += duration; }
     TimeMs now() const { return now_; }
-    Revision next_slot() const { return machine_.applied() + 1; }
+    Revision next_slot() const { return machine_.slot().next().number; }
 
     Machine& machine() { return machine_; }
     const Machine& machine() const { return machine_; }

@@ -27,7 +27,7 @@ protected:
     Outcome at(TimeMs time, Command command, const Caller& caller = {}) {
         const Entry entry{
             .command = std::move(command), .reading = Reading{1, time}, .caller = caller};
-        Outcome outcome = recovered.apply(recovered.applied() + 1, entry).outcome;
+        Outcome outcome = recovered.apply(recovered.slot().next(), entry).outcome;
         recovered.check_invariants();
         return outcome;
     }

@@ -418,7 +418,7 @@ TEST_F(OneLock, HandsOnThroughALongQueueInOrder) {
     Machine busy({}, 1, {});
     Revision slot = 0;
     const auto run = [&](Command command) {
-        return busy.apply(++slot, {.command = std::move(command)});
+        return busy.apply(Slot{++slot}, {.command = std::move(command)});
     };
     std::vector<SessionId> sessions;
     for (std::size_t i = 0; i <= length; ++i) {

@@ -66,7 +66,7 @@ TEST_F(LongKeyNames, ArePrunedInSmallerBatches) {
 
 TEST_F(LongKeyNames, KeepTheirHistoryThroughARestartAndARecovery) {
     put_names(2);
-    const Revision before = driver.machine().applied();
+    const Revision before = driver.machine().revision();
     driver.run(DeletePrefix{.key = "k"});
     driver.restart();
 
@@ -74,7 +74,7 @@ TEST_F(LongKeyNames, KeepTheirHistoryThroughARestartAndARecovery) {
 
     const Machine& old = driver.machine();
     Refounding fresh =
-        refound(old, old.applied() + 10, {.id = old.globals().next_member, .name = "new"},
+        refound(old, old.revision() + 10, {.id = old.globals().next_member, .name = "new"},
                 OldAccess::dropped);
     Machine recovered(old.limits(), fresh.globals.alpha, {});
     for (Row& row : fresh.rows) recovered.load(std::move(row));

@@ -167,7 +167,7 @@ TEST_P(RandomCommands, HaveNoEffectWhenRepeated) {
 
         const Applied again = driver.run(entry);
 
-        before.applied += 1;
+        before.slot.number += 1;
         // An epoch that governs no later slot is forgotten as slots pass.
         const auto& epochs = driver.machine().globals().epochs;
         ASSERT_EQ(before.epochs.back(), epochs.back());

@@ -13,7 +13,7 @@ TEST(Machine, BeginsWithAnEpochThatGovernsFromTheFirstSlot) {
     const Machine machine({}, 64, {{.id = 2, .name = "n2"}, {.id = 1, .name = "n1"}});
 
     const Globals& globals = machine.globals();
-    EXPECT_EQ(globals.applied, 0U);
+    EXPECT_EQ(globals.slot.number, 0U);
     EXPECT_EQ(globals.alpha, 64U);
     ASSERT_EQ(globals.epochs.size(), 1U);
     EXPECT_EQ(globals.epochs[0],
@@ -39,7 +39,7 @@ TEST(Machine, MovesOnlyItsSlotOnANoOp) {
 
     driver.noop();
 
-    before.applied = 2;
+    before.slot.number = 2;
     EXPECT_EQ(driver.machine().globals(), before);
 }
 
@@ -117,7 +117,7 @@ TEST(Machine, IsNotRestoredWithEpochsThatCannotBe) {
     const Driver driver;
     const auto restored = [&](const std::function<void(Globals&)>& spoil) {
         Globals globals = driver.machine().globals();
-        globals.applied = 4;
+        globals.slot.number = 4;
         globals.epochs = {{.number = 3, .first_slot = 5, .members = {{.id = 1}}},
                           {.number = 4, .first_slot = 12, .members = {{.id = 1}, {.id = 2}}}};
         globals.next_member = 3;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <memory>
 #include <set>
 #include <string>
@@ -33,6 +34,18 @@ TEST(NameIndex, FindsWhatASetWouldWhileItGrowsAndShrinks) {
         }
         ASSERT_EQ(index.size(), expected.size());
     }
+}
+
+TEST(NameIndex, PrefetchesTheObjectsThatItHolds) {
+    NameIndex<std::unique_ptr<std::string>, NameOfText> index;
+    for (const char* name : {"a", "b", "c"}) index.insert(std::make_unique<std::string>(name));
+    const std::array<std::string_view, 2> names{"c", "a"};
+
+    // Hashes may collide in the few bits that a prefetch compares.
+    const auto objects = index.prefetch(names);
+
+    ASSERT_EQ(objects.size(), 2U);
+    for (const std::string* object : objects) EXPECT_EQ(index.find(*object)->get(), object);
 }
 
 }  // namespace

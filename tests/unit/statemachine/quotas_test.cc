@@ -122,7 +122,8 @@ TEST(Quota, LooksAtATransactionAsAWhole) {
 TEST(Quota, CountsWhatWasThereBeforeIt) {
     Driver driver;
     for (int i = 0; i < 3'000; ++i)
-        driver.machine().apply(driver.next_slot(), put_entry("app/" + std::to_string(i), "v"));
+        driver.machine().apply(Slot{driver.next_slot()},
+                               put_entry("app/" + std::to_string(i), "v"));
     driver.put("other", "v");
 
     set(driver, "app/1", {.keys = 5'000});

@@ -32,7 +32,7 @@ protected:
         return machine;
     }
     static Applied run(Machine& machine, Command command) {
-        auto applied = machine.apply(machine.applied() + 1, {.command = std::move(command)});
+        auto applied = machine.apply(machine.slot().next(), {.command = std::move(command)});
         machine.check_invariants();
         return applied;
     }
@@ -112,7 +112,7 @@ TEST_F(RefoundingTest, GrantsNothingToThoseWhoWaited) {
     EXPECT_EQ(machine.queue_length("free"), 0U);
     EXPECT_EQ(machine.lock("s")->holder_count, 0U);
     behind.request = {};
-    const Applied again = machine.apply(base + 1, behind);
+    const Applied again = machine.apply(Slot{base + 1}, behind);
     EXPECT_EQ(again.outcome, Outcome(SessionNotFound{four}));
 }
 
@@ -136,7 +136,7 @@ TEST_F(RefoundingTest, GivesAHeldLockToNobodyWhileItsHolderMayBelieveInIt) {
 TEST_F(RefoundingTest, KeepsNoKeyOfASession) {
     const SessionId session = driver.open();
     driver.run(PutKey{.key = "nodes/web-1", .value = "h1", .session = session});
-    const Revision then = driver.machine().applied();
+    const Revision then = driver.machine().revision();
 
     const Machine machine = refounded();
 
@@ -263,7 +263,7 @@ TEST_F(RefoundingTest, KeepsWhatAnIdempotencyKeyWasAnswered) {
     Machine machine = refounded();
 
     entry.request = {};
-    const Applied again = machine.apply(base + 1, entry);
+    const Applied again = machine.apply(Slot{base + 1}, entry);
 
     EXPECT_TRUE(again.repeated);
     EXPECT_EQ(again.revision, first.revision);

@@ -1,9 +1,11 @@
-// These tests cover what a busy client can and cannot push out of the two histories.
+// These tests cover what a busy client can and cannot push out of the history, at levels 8 and 9.
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <functional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "base/prng.h"
@@ -21,15 +23,25 @@ constexpr Limits small_histories{.history_changes = 256,
                                  .version_bytes = 2U << 20,
                                  .retained_history_bytes = 1U << 20};
 
+// The records of the change log are smaller, so these hold about as many changes.
+constexpr Limits small_log{.history_changes = 256,
+                           .history_bytes = 1U << 20,
+                           .version_bytes = 256U << 10,
+                           .retained_history_bytes = 16U << 10,
+                           .segment_bytes = 1'000};
+constexpr std::array served_levels{fair_history_level, change_log_level};
+
 // Unlike Driver, this does not check the whole state after each of its many commands.
 class BusyMachine {
 public:
-    explicit BusyMachine(FormatLevel level = newest_level) {
+    explicit BusyMachine(FormatLevel level = newest_level)
+        : state(level < change_log_level ? small_histories : small_log, 8,
+                {{.id = 1, .name = "n1"}}) {
         run(RaiseLevel{level, state.globals().epochs.back().number});
     }
     Revision run(Command command) {
-        last = state.apply(state.applied() + 1, {.stamp = now, .command = std::move(command)});
-        return state.applied();
+        last = state.apply(state.slot().next(), {.stamp = now, .command = std::move(command)});
+        return state.revision();
     }
     Revision put(const std::string& key, std::size_t size = 8) {
         return run(PutKey{.key = key, .value = Bytes(std::string(size, 'v'))});
@@ -53,7 +65,7 @@ public:
         return found;
     }
 
-    Machine state{small_histories, 8, {{.id = 1, .name = "n1"}}};
+    Machine state;
     TimeMs now = 1'700'000'000'000;
     Applied last;
 };
@@ -101,10 +113,11 @@ std::vector<Flood> floods() {
          [](BusyMachine& m, std::uint64_t i) { m.lock_once("teams/b/" + std::to_string(i)); }}};
 }
 
-class Flooded : public testing::TestWithParam<Flood> {};
+class Flooded : public testing::TestWithParam<std::tuple<Flood, FormatLevel>> {};
 
 TEST_P(Flooded, NeighbourKeepsItsWatchAndKeyHistoryForTenMinutes) {
-    BusyMachine machine;
+    const auto& [flood, level] = GetParam();
+    BusyMachine machine(level);
     machine.put("teams/a/gone");
     const Revision start = machine.put("teams/a/db");
     std::vector<Revision> own{machine.run(DeleteKey{.key = "teams/a/gone"})};
@@ -112,12 +125,13 @@ TEST_P(Flooded, NeighbourKeepsItsWatchAndKeyHistoryForTenMinutes) {
     constexpr std::uint64_t steps = 10'000;
     for (std::uint64_t i = 0; i < steps; ++i) {
         machine.now += 600'000 / steps;
-        GetParam().step(machine, i);
+        flood.step(machine, i);
         if (i % 200 == 0) own.push_back(machine.put("teams/a/db"));
     }
 
     machine.state.check_invariants();
-    ASSERT_GT(machine.state.globals().history_floor, own[own.size() - 3]);
+    ASSERT_GT(machine.state.globals().history_floor,
+              own[own.size() - (level < change_log_level ? 3 : 12)]);
     EXPECT_LE(machine.watch_floor("teams/a/"), start);
     EXPECT_LE(machine.watch_floor("teams/idle/"), start);
     EXPECT_EQ(machine.changes_of("teams/a/", start), own);
@@ -126,37 +140,45 @@ TEST_P(Flooded, NeighbourKeepsItsWatchAndKeyHistoryForTenMinutes) {
     EXPECT_NE(machine.state.key("teams/a/gone"), nullptr);
 }
 
-INSTANTIATE_TEST_SUITE_P(By, Flooded, testing::ValuesIn(floods()),
-                         [](const auto& info) { return info.param.name; });
+INSTANTIATE_TEST_SUITE_P(
+    By, Flooded, testing::Combine(testing::ValuesIn(floods()), testing::ValuesIn(served_levels)),
+    [](const auto& info) {
+        return std::get<Flood>(info.param).name + std::to_string(std::get<FormatLevel>(info.param));
+    });
 
 TEST(Retention, TheHeaviestPrefixKeepsItsRecentHistoryAndLearnsOfTheRest) {
-    BusyMachine machine;
-    const Revision start = machine.put("queue/0");
-    Revision recent = 0;
-    for (int i = 0; i < 5'000; ++i) {
-        machine.run(DeleteKey{.key = "queue/" + std::to_string(i)});
-        const Revision revision = machine.put("queue/" + std::to_string(i + 1));
-        if (i == 4'900) recent = revision;
-    }
+    for (const FormatLevel level : served_levels) {
+        BusyMachine machine(level);
+        const Revision start = machine.put("queue/0");
+        Revision recent = 0;
+        for (int i = 0; i < 5'000; ++i) {
+            machine.run(DeleteKey{.key = "queue/" + std::to_string(i)});
+            const Revision revision = machine.put("queue/" + std::to_string(i + 1));
+            if (i == 4'900) recent = revision;
+        }
 
-    EXPECT_GT(machine.watch_floor("queue/"), start);
-    EXPECT_LE(machine.watch_floor("queue/"), recent);
-    EXPECT_TRUE(machine.state.keys_at("queue/", "", 10, start).forgotten);
-    EXPECT_EQ(machine.state.keys_at("queue/", "", 10, recent).keys.size(), 1U);
+        EXPECT_GT(machine.watch_floor("queue/"), start);
+        EXPECT_LE(machine.watch_floor("queue/"), recent);
+        EXPECT_TRUE(machine.state.keys_at("queue/", "", 10, start).forgotten);
+        EXPECT_EQ(machine.state.keys_at("queue/", "", 10, recent).keys.size(), 1U);
+    }
 }
 
 TEST(Retention, TheHeaviestPrefixLosesItsKeyHistoryFirstWhenStorageIsLow) {
-    BusyMachine machine;
-    const Revision first = machine.put("app/db");
-    machine.put("app/db");
-    for (int i = 0; i < 300; ++i) machine.put("other/" + std::to_string(i % 4), 500);
-    const std::size_t count = machine.state.version_count();
+    for (const FormatLevel level : served_levels) {
+        BusyMachine machine(level);
+        const Revision first = machine.put("app/db");
+        machine.put("app/db");
+        for (int i = 0; i < 300; ++i) machine.put("other/" + std::to_string(i % 4), 500);
+        const std::size_t count = machine.state.version_count();
 
-    machine.state.apply(machine.state.applied() + 1,
-                        {.stamp = machine.now, .command = PinMembers{}, .spares_room = true});
+        machine.state.apply(machine.state.slot().next(),
+                            {.stamp = machine.now, .command = PinMembers{}, .spares_room = true});
 
-    EXPECT_EQ(machine.state.version_count(), count - versions_shed_per_command);
-    EXPECT_TRUE(machine.state.key_at("app/db", first).known);
+        EXPECT_EQ(machine.state.version_count(),
+                  count - (level < change_log_level ? versions_shed_per_command : 3));
+        EXPECT_TRUE(machine.state.key_at("app/db", first).known);
+    }
 }
 
 TEST(Retention, ChangesThatWereDiscardedBeforeTheUpgradeStayDiscarded) {
@@ -172,8 +194,8 @@ TEST(Retention, ChangesThatWereDiscardedBeforeTheUpgradeStayDiscarded) {
     EXPECT_EQ(machine.watch_floor("app/"), floor);
 }
 
-TEST(Retention, OlderChangesExpireAfterAnHourButAnIdlePrefixStillResumes) {
-    BusyMachine machine;
+TEST(Retention, AtLevel8OlderChangesExpireAfterAnHourButAnIdlePrefixStillResumes) {
+    BusyMachine machine(fair_history_level);
     const Revision changed = machine.put("app/db");
     for (int i = 0; i < 300; ++i) machine.put("other");
     ASSERT_LT(machine.watch_floor("app/"), changed);
@@ -186,26 +208,29 @@ TEST(Retention, OlderChangesExpireAfterAnHourButAnIdlePrefixStillResumes) {
 }
 
 TEST(Retention, ErasingAKeysHistoryRemovesEveryCopyAndSparesOtherKeys) {
-    BusyMachine machine;
-    const Revision other = machine.put("app/db");
-    machine.put("secret");
-    for (int i = 0; i < 300; ++i) machine.put("noise");
-    const Revision pinned = machine.put("secret");
-    machine.state.pin_list("");
-    const Revision present = machine.put("secret");
+    for (const FormatLevel level : served_levels) {
+        BusyMachine machine(level);
+        const Revision other = machine.put("app/db");
+        machine.put("secret");
+        for (int i = 0; i < 300; ++i) machine.put("noise");
+        const Revision pinned = machine.put("secret");
+        machine.state.pin_list("");
+        const Revision present = machine.put("secret");
 
-    machine.run(ErasePast{.key = "secret"});
+        machine.run(ErasePast{.key = "secret"});
 
-    EXPECT_EQ(machine.changes_of("secret", 0), std::vector{present});
-    EXPECT_EQ(machine.watch_floor("secret"), pinned);
-    EXPECT_FALSE(machine.state.renew_list_pin("", pinned));
-    EXPECT_LT(machine.watch_floor("app/"), other);
+        EXPECT_EQ(machine.changes_of("secret", 0), std::vector{present});
+        EXPECT_EQ(machine.watch_floor("secret"), pinned);
+        EXPECT_FALSE(machine.state.renew_list_pin("", pinned));
+        EXPECT_LT(machine.watch_floor("app/"), other);
+    }
 }
 
+// change_log_test.cc has the same for level 9.
 TEST(Retention, EveryChangeAboveTheFloorOfItsSubjectIsKept) {
     std::size_t below_overall_floor = 0;
     for (std::uint64_t seed = 1; seed <= 6; ++seed) {
-        Chance chance(seed, newest_level);
+        Chance chance(seed, fair_history_level);
         Limits limits = tight;
         limits.history_gaps = 4 * seed;
         limits.retained_history_bytes = 8'000;
@@ -247,7 +272,7 @@ TEST(ListPin, ListsItsRevisionWhateverIsWrittenBetweenPages) {
         machine.state.pin_list("app/");
         write(50);
         machine.state.pin_list("app/");
-        const Revision revision = machine.state.applied();
+        const Revision revision = machine.state.revision();
         const auto expected = machine.state.keys("app/", "", SIZE_MAX);
 
         std::vector<Ptr<KeyValue>> listed;

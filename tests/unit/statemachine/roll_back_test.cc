@@ -17,7 +17,7 @@ TEST(RollBack, BringsAPrefixBackInOneRevision) {
     driver.put("app/gone", "1");
     driver.put("app/same", "1");
     driver.put("else", "1");
-    const Revision then = driver.machine().applied();
+    const Revision then = driver.machine().revision();
     driver.put("app/a", "2");
     driver.run(DeleteKey{.key = "app/gone"});
     driver.put("app/new", "1");
@@ -30,7 +30,7 @@ TEST(RollBack, BringsAPrefixBackInOneRevision) {
     EXPECT_THAT(lines(applied.events),
                 ElementsAre("0 put app/a", "1 put app/gone", "2! delete app/new"));
     const Machine& machine = driver.machine();
-    const Revision now = machine.applied();
+    const Revision now = machine.revision();
     EXPECT_EQ(*machine.key("app/a"), (KeyValue{.key = "app/a",
                                                .value = "1",
                                                .content_type = "text/plain",
@@ -80,7 +80,7 @@ TEST(RollBack, IsRefusedWhereThePastIsNotKnown) {
     Driver driver({.versions_per_key = 1});
     driver.put("a/a", "1");
     for (const char* value : {"1", "2", "3"}) driver.put("a/b", value);
-    const Revision applied = driver.machine().applied();
+    const Revision applied = driver.machine().revision();
 
     EXPECT_EQ(driver.outcome(RollBack{.target = "a/", .is_prefix = true, .to = 2}),
               (Outcome{RollBackRefused{RollBackReason::compacted, "a/b", 3}}));
@@ -110,7 +110,7 @@ TEST(RollBack, LeavesEphemeralKeysAlone) {
     const SessionId session = driver.open();
     driver.put("a", "1");
     driver.run(PutKey{.key = "b", .value = "1", .session = session});
-    const Revision then = driver.machine().applied();
+    const Revision then = driver.machine().revision();
     driver.run(PutKey{.key = "a", .value = "2", .session = session});
     driver.put("b", "2");
     driver.run(PutKey{.key = "c", .value = "2", .session = session});
@@ -132,7 +132,7 @@ TEST(RollBack, IsBoundedAndThenChangesNothing) {
     EXPECT_EQ(driver.outcome(all), Outcome{RollBackRefused{RollBackReason::too_many_keys}});
     EXPECT_EQ(driver.machine().key_count(), 3U);
 
-    const RollBack none{.target = "a", .is_prefix = true, .to = driver.machine().applied()};
+    const RollBack none{.target = "a", .is_prefix = true, .to = driver.machine().revision()};
     driver.put("a4", "1");
     EXPECT_EQ(driver.machine().plan(none).changes.size(), 1U);
     driver.put("a5", "1");
@@ -152,7 +152,7 @@ TEST(RollBack, MeetsEachOfManyKeysOnceAndRefusesTooManyBeforeAnythingElse) {
         std::vector<std::string> keys;
         for (std::size_t number = 0; number < count; ++number)
             driver.put(keys.emplace_back("a/" + std::to_string(1'000 + number)), "then");
-        const Revision then = driver.machine().applied();
+        const Revision then = driver.machine().revision();
         for (std::size_t number = 0; number < count; ++number) {
             if (number % 3 != 0) driver.run(DeleteKey{.key = keys[number]});
             if (number % 3 != 1) driver.put(keys[number], "now");
@@ -175,7 +175,7 @@ TEST(RollBack, MeetsEachOfManyKeysOnceAndRefusesTooManyBeforeAnythingElse) {
 TEST(RollBack, KeepsToTheLimitsOfTheStore) {
     Driver driver({.keys = 2, .key_bytes = 20});
     driver.put("a", "1");
-    const Revision then = driver.machine().applied();
+    const Revision then = driver.machine().revision();
     driver.run(DeleteKey{.key = "a"});
     driver.put("b", "1");
     driver.put("c", "1");
@@ -217,7 +217,7 @@ TEST_P(RandomRollBack, LeavesTheStateOfItsRevision) {
     for (int i = 0; i < 3'000; ++i) {
         Entry entry = chance.entry(driver.machine());
         if (chance.percent(5)) {
-            const Revision applied = driver.machine().applied();
+            const Revision applied = driver.machine().revision();
             entry.command = RollBack{.target = "key/",
                                      .is_prefix = true,
                                      .to = applied - std::min<Revision>(applied, 4)};
@@ -225,7 +225,7 @@ TEST_P(RandomRollBack, LeavesTheStateOfItsRevision) {
         const State before = state_of(driver.machine());
         const Applied applied = driver.run(entry);
         const State after = state_of(driver.machine());
-        states[driver.machine().applied()] = after;
+        states[driver.machine().revision()] = after;
         const auto* command = std::get_if<RollBack>(&entry.command);
         if (command == nullptr || applied.repeated) continue;
         if (!std::holds_alternative<RolledBack>(applied.outcome)) {

@@ -55,6 +55,8 @@ TEST(RowHash, DependsOnEachFieldThatConsulBrought) {
     expect_told_apart<HistoryGap>(
         {}, {[](HistoryGap& g) { g.kind = HistoryGap::Kind::key_history; },
              [](HistoryGap& g) { g.pattern = "x"; }, [](HistoryGap& g) { g.through = 1; }});
+    expect_told_apart<LogSegment>(
+        {}, {[](LogSegment& s) { s.number = 1; }, [](LogSegment& s) { s.records = "x"; }});
     expect_told_apart<KeyDelay>(
         {}, {[](KeyDelay& d) { d.key = "x"; }, [](KeyDelay& d) { d.begun = 1; },
              [](KeyDelay& d) { d.delay = 1; }, [](KeyDelay& d) { d.owner = 1; }});
@@ -345,17 +347,17 @@ TEST(RowHash, DependsOnEachFieldOfAnIssuerAndOfATokensOrigin) {
 TEST(StateHash, DependsOnEverythingThatBelongsToNoRow) {
     const Globals base{.epochs = {{.members = {{.id = 1}}}}, .removed = {{.id = 1}}};
     const std::vector<std::function<void(Globals&)>> variations = {
-        [](Globals& g) { g.applied = 1; },
+        [](Globals& g) { g.slot = {1}; },
+        [](Globals& g) { g.batched = 1; },
+        [](Globals& g) { g.next_segment = 1; },
+        [](Globals& g) { g.open_segment = "x"; },
+        [](Globals& g) { g.erased_at = 1; },
         [](Globals& g) { g.clients_floor = 1; },
         [](Globals& g) { g.clients_floor_at = 1; },
         [](Globals& g) { g.inherited_fingerprint = 1; },
         [](Globals& g) { g.locks_paused_until = 1; },
-        [](Globals& g) {
-            g.member_keys = {{1, "A"}};
-        },
-        [](Globals& g) {
-            g.member_keys = {{1, "A", true}};
-        },
+        [](Globals& g) { g.member_keys = {{1, "A"}}; },
+        [](Globals& g) { g.member_keys = {{1, "A", true}}; },
         [](Globals& g) { g.request_windows.emplace_back(); },
         [](Globals& g) { g.request_windows.push_back({.member = 1}); },
         [](Globals& g) { g.request_windows.push_back({.boot = 1}); },

@@ -213,7 +213,7 @@ TEST_F(SharedLock, IsReleasedByTokenOnlyWhereThatNamesOneHolder) {
 
 TEST_F(SharedLock, IsDelayedForNewcomersWhileOthersGoOnSharingIt) {
     driver.run(LeaderStart{1});
-    const Revision start = machine.applied();
+    const Revision start = machine.revision();
     const SessionId slow = driver.open(5'000), quick = driver.open(1'000);
     driver.share("l", slow);
     driver.share("l", quick);
@@ -277,7 +277,7 @@ TEST_F(SharedLock, IsTakenByForceFromOneHolder) {
 
 TEST_F(SharedLock, IsNoLongerDelayedOnceItIsTakenByForce) {
     driver.run(LeaderStart{1});
-    const Revision start = machine.applied();
+    const Revision start = machine.revision();
     const SessionId careful = driver.open(5'000);
     const Token token = driver.lock("l", careful);
     driver.run(ExpireSession{careful, start});

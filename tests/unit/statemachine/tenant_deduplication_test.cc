@@ -21,7 +21,7 @@ protected:
                std::to_string(sequence) + '.' + std::to_string(revision);
     }
     // Returns the first key of a client that has seen the current revision.
-    std::string new_client() { return sequenced(++clients, 1, driver.machine().applied()); }
+    std::string new_client() { return sequenced(++clients, 1, driver.machine().revision()); }
     Applied put(const Caller& caller, const std::string& key) {
         return run(caller, PutKey{.key = "k"}, key);
     }

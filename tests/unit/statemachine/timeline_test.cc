@@ -89,11 +89,11 @@ TEST(Timeline, KnowsWhatTransactionsSessionsAndRecursiveDeletesDid) {
     driver.put("t/a", "1");
     driver.run(Transact{
         .then = {PutOperation{.key = "t/a", .value = "2"}}, .author = "ann", .reason = "moved"});
-    const Revision moved = driver.machine().applied();
+    const Revision moved = driver.machine().revision();
     driver.run(
         Transact{.then = {DeleteOperation{"t", true}, PutOperation{.key = "t/a", .value = "3"},
                           PutOperation{.key = "t/b", .value = "3", .session = session}}});
-    const Revision anew = driver.machine().applied();
+    const Revision anew = driver.machine().revision();
     driver.run(EndSession{session});
     driver.run(DeletePrefix{.key = "t", .author = "bob", .reason = "tidy"});
     const Machine machine = driver.restored();
@@ -127,7 +127,7 @@ TEST(Timeline, ListsTheKeysOfARevisionInPages) {
     driver.put("b", "1");
     driver.put("c", "1");
     driver.put("other", "1");
-    const Revision then = driver.machine().applied();
+    const Revision then = driver.machine().revision();
     driver.put("b", "2");
     driver.run(DeleteKey{.key = "c"});
     driver.put("aa", "1");
@@ -141,7 +141,7 @@ TEST(Timeline, ListsTheKeysOfARevisionInPages) {
     EXPECT_TRUE(first.more);
     EXPECT_THAT(names(machine.keys_at("", first.last, 2, then)), ElementsAre("c=1", "other=1"));
     EXPECT_THAT(names(machine.keys_at("c", "", 2, then)), ElementsAre("c=1"));
-    EXPECT_THAT(names(machine.keys_at("", "", 9, machine.applied())),
+    EXPECT_THAT(names(machine.keys_at("", "", 9, machine.revision())),
                 ElementsAre("a=1", "aa=1", "b=2", "other=1"));
 }
 
@@ -234,7 +234,7 @@ TEST(Timeline, GivesBackTheRoomOfAKeyThatWasBusy) {
 TEST(Timeline, ForgetsWhatOneCommandReplacedInTheOrderOfTheNames) {
     Driver driver({.version_bytes = 2 * 600});
     for (const char* key : {"a", "b", "c"}) driver.put(key, "1");
-    const Revision before = driver.machine().applied();
+    const Revision before = driver.machine().revision();
 
     driver.run(Transact{.then = {PutOperation{.key = "c", .value = "2"},
                                  PutOperation{.key = "a", .value = "2"},
@@ -260,7 +260,7 @@ TEST(Timeline, ForgetsAFewPerCommand) {
 class Archive {
 public:
     void note(const Machine& machine) {
-        auto& state = states_[machine.applied()];
+        auto& state = states_[machine.revision()];
         for (const auto& value : machine.keys("", "", 1'000)) state[value->key] = value;
     }
     Ptr<KeyValue> at(const std::string& key, Revision revision) const {
@@ -297,7 +297,7 @@ TEST_P(RandomPast, IsReadExactlyOrSaidToBeForgotten) {
         archive.note(machine);
         raised = machine.globals().versions_floor > 0 ? 1 : raised;
 
-        const Revision newest = machine.applied();
+        const Revision newest = machine.revision();
         // Beyond what is kept for its age alone; each revision is looked at again and again.
         for (Revision revision = newest - std::min<Revision>(newest, 150); revision <= newest;
              revision += 3) {
@@ -343,7 +343,7 @@ TEST_P(RandomPast, IsKnownToItsBeginningWhereThereIsRoom) {
         driver.run(entry);
         archive.note(driver.machine());
     }
-    for (Revision revision = 0; revision <= driver.machine().applied(); ++revision) {
+    for (Revision revision = 0; revision <= driver.machine().revision(); ++revision) {
         for (const char* key : {"key/0", "key/1", "key/2", "never"}) {
             const KeyAt found = driver.machine().key_at(key, revision);
             ASSERT_TRUE(found.known) << key << " at " << revision;

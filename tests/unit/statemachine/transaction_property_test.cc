@@ -183,7 +183,7 @@ TEST_P(RandomTransactions, DoWhatASimpleModelDoes) {
             const SessionId session = *reference.sessions.begin();
             ended += driver.machine().key_count_of(session);
             driver.run(EndSession{session});
-            reference.end(session, driver.machine().applied());
+            reference.end(session, driver.machine().revision());
             continue;
         }
         Transact command{.then = branch(reference.sessions),
@@ -192,8 +192,8 @@ TEST_P(RandomTransactions, DoWhatASimpleModelDoes) {
         const auto before = reference.keys();
 
         const Applied applied = driver.run(command);
-        const auto expected =
-            reference.execute(command, driver.machine().applied(), driver.machine().globals().time);
+        const auto expected = reference.execute(command, driver.machine().revision(),
+                                                driver.machine().globals().time);
 
         const auto* transacted = std::get_if<Transacted>(&applied.outcome);
         ASSERT_EQ(transacted != nullptr, expected.has_value()) << i;

@@ -350,7 +350,7 @@ TEST(TransactionOfGets, HasTheSameResultOutsideTheLog) {
     const Applied looked = driver.machine().look(gets);
 
     EXPECT_EQ(driver.machine().hash(), hash);
-    EXPECT_EQ(looked.revision, driver.machine().applied());
+    EXPECT_EQ(looked.revision, driver.machine().revision());
     ASSERT_EQ(looked.got.size(), 2U);
     EXPECT_EQ(looked.got[0]->value.view(), "v");
     EXPECT_EQ(looked.got[1], nullptr);

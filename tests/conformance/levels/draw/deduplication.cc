@@ -35,7 +35,7 @@ public:
         return applied();
     }
     void wait(DurationMs duration) { clock_ += duration; }
-    Revision applied() const { return script_.machine().applied(); }
+    Revision applied() const { return script_.machine().revision(); }
 
 private:
     Script script_;

@@ -123,6 +123,7 @@ void print_drawn_script(FormatLevel level, std::uint64_t seed) {
     const auto reset = [&](std::string_view, auto field) { limits.*field = Limits{}.*field; };
     if (level < access_level) for_each_access_limit(reset);
     if (level < sequence_level) for_each_sequence_limit(reset);
+    if (level < statemachine::change_log_level) for_each_log_limit(reset);
     Script script("seed-" + std::to_string(seed), limits, alphas.at(seed % alphas.size()));
     Chance chance(seed, level);
     CommandDecorator decorator(~seed, script.machine());

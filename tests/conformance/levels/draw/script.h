@@ -31,6 +31,7 @@ public:
         for_each_limit(print);
         for_each_access_limit(print);
         for_each_sequence_limit(print);
+        for_each_log_limit(print);
         std::cout << "found " << alpha << '\n';
         if (level > statemachine::first_level) run(statemachine::RaiseLevel{level, 1});
     }
@@ -40,17 +41,17 @@ public:
         const std::string bytes = proto::encode(entry);
         std::cout << "entry " << boost::algorithm::hex_lower(bytes) << '\n';
         if (const auto decoded = decode_for(machine_.globals(), bytes)) {
-            machine_.apply(machine_.applied() + 1, *decoded);
+            machine_.apply(machine_.slot().next(), *decoded);
         }
     }
-    // Returns the command's slot.
+    // Returns the command's revision.
     statemachine::Revision run(statemachine::Command command) {
         run({.stamp = 1'700'000'000'000, .command = std::move(command)});
-        return machine_.applied();
+        return machine_.revision();
     }
     void noop() {
         std::cout << "noop\n";
-        machine_.apply_noop(machine_.applied() + 1);
+        machine_.apply_noop(machine_.slot().next());
     }
     static void restart() { std::cout << "restart\n"; }
 
@@ -70,5 +71,7 @@ void print_deduplication_scripts(statemachine::FormatLevel level);
 // Prints those for its long key names, and for its limits of identities and its sign-in.
 void print_long_name_scripts(statemachine::FormatLevel level);
 void print_tenant_scripts(statemachine::FormatLevel level);
+// Prints the one for the change log of level 9.
+void print_change_log_script(statemachine::FormatLevel level);
 
 }  // namespace gavel::levels

@@ -57,7 +57,7 @@ private:
         entry.stamp = 1'700'000'000'000 + ++clock_;
         entry.reading = Reading{1, clock_};
         script_.run(entry);
-        return script_.machine().applied();
+        return script_.machine().revision();
     }
 
     Script script_;

@@ -282,10 +282,10 @@ void print_what_level_7_changed(FormatLevel level) {
     run_at_socket(ChangeAccess{SetPolicy{{"p", {{Realm::config, "", verb::read | verb::write}}}}});
     run_at_socket(ChangeAccess{SetIdentity{{"i", {"p"}}}});
     run_at_socket(ChangeAccess{AddToken{1, std::string(32, 'd'), "i"}});
-    const Revision old = script.machine().applied();
+    const Revision old = script.machine().revision();
     for (const char* value : {"one", "two"}) run_at_socket(PutKey{.key = "k", .value = value});
     run_at_socket(ErasePast{"k"});
-    const RollBack back{.target = "a", .to = script.machine().applied(), .if_as_at = old};
+    const RollBack back{.target = "a", .to = script.machine().revision(), .if_as_at = old};
     for (FormatLevel at = consul_level; at <= level; ++at) {
         if (at > consul_level) script.run(RaiseLevel{at, 1});
         script.run({.command = back, .caller = {.by = Caller::By::token, .token = 1}});
@@ -301,7 +301,7 @@ void print_sessions_opened_by_acquires(FormatLevel level) {
             .locks = {{"b"}, {"c"}}, .ttl = 1'000, .session_name = name, .lock_delay = 800});
     }
     Script::restart();
-    const Revision last = script.machine().applied();
+    const Revision last = script.machine().revision();
     script.run(ExpireSessions{{last - 1, last}, 0});
     for (const char* lock : {"a", "b"}) script.run(AcquireLock{.name = lock, .ttl = 1'000});
 }
@@ -361,6 +361,7 @@ void print_written_scripts(FormatLevel level) {
         print_long_name_scripts(level);
         print_tenant_scripts(level);
     }
+    if (level >= change_log_level) print_change_log_script(level);
 }
 
 }  // namespace gavel::levels

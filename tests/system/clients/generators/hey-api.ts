@@ -6,7 +6,7 @@ run(async () => {
     client.setConfig({baseUrl: address});
     const path = {name};
     const held = await acquireLock({path, query: {ttl: '60s'}, body: {metadata}});
-    check(held.data, 'the lock is granted');
+    check(held.data && 'token' in held.data, 'the lock is granted');
     const lock = await explainLock({path});
     check(lock.data && 'holders' in lock.data, 'the lock is explained');
     same(lock.data.holders[0].metadata, metadata);

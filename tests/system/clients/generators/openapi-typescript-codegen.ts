@@ -5,7 +5,7 @@ import {ConfigService, LocksService, OpenAPI, WatchesService} from './made';
 run(async () => {
     OpenAPI.BASE = address;
     const held = await LocksService.acquireLock({name, ttl: '60s', requestBody: {metadata}});
-    check('held' in held, 'the lock is granted');
+    check('token' in held, 'the lock is granted');
     const lock = await LocksService.explainLock({name});
     check('queue' in lock, 'the lock is explained');
     same(lock.holders[0].metadata, metadata);

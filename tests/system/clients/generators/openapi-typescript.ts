@@ -23,7 +23,7 @@ run(async () => {
     const client = createClient<paths>({baseUrl: address});
     const path = {name};
     const held = await client.PUT('/v1/locks/{name}', {params: {path, query: {ttl: '60s'}}, body: {metadata}});
-    check(held.data, 'the lock is granted');
+    check(held.data && 'token' in held.data, 'the lock is granted');
     const lock = await client.GET('/v1/locks/{name}', {params: {path}});
     check(lock.data && 'holders' in lock.data, 'the lock is explained');
     same(lock.data.holders[0].metadata, metadata);

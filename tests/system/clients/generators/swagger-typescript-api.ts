@@ -4,6 +4,7 @@ import {Api} from './made/client';
 run(async () => {
     const {v1} = new Api({baseUrl: address});
     const held = await v1.acquireLock(name, {ttl: '60s'}, {metadata});
+    check('token' in held.data, 'the lock is granted');
     const lock = await v1.explainLock(name);
     check('holders' in lock.data, 'the lock is explained');
     same(lock.data.holders[0].metadata, metadata);

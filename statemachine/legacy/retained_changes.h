@@ -13,7 +13,7 @@
 #include "statemachine/step.h"
 #include "statemachine/subject.h"
 
-namespace gavel::statemachine {
+namespace gavel::statemachine::legacy {
 
 // A row of the watch history.
 struct StoredChange {
@@ -23,12 +23,12 @@ struct StoredChange {
     std::uint64_t bytes{};  // This is its footprint().
 };
 
-// The older part of the watch history, from level 8 on. It takes the changes that leave the recent
+// The older part of the watch history, at level 8. It takes the changes that leave the recent
 // part, and discards those of the heaviest prefix first. A watch can resume across it as long as no
 // gap matches its filter. A change counts towards the name of its first event.
 class RetainedChanges {
 public:
-    explicit RetainedChanges(const Limits& limits);
+    RetainedChanges(const Limits& limits, HistoryGaps& gaps);
 
     // Takes the oldest change of the recent part, which was complete above `floor`.
     void add(Step& step, StoredChange stored, Revision floor);
@@ -46,7 +46,7 @@ public:
     void append_before(Revision revision, std::size_t limit, std::vector<Ptr<Change>>& found) const;
 
     void load(StoredChange stored);
-    void load(Ptr<HistoryGap> gap, RowMeasure measure) { gaps_.load(std::move(gap), measure); }
+    void erase_rows(Step& step) const;
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants(Revision recent_floor) const;
 
@@ -59,7 +59,7 @@ private:
     const Limits& limits_;
     absl::btree_map<Revision, StoredChange> changes_;
     FairShare share_;
-    HistoryGaps gaps_;
+    HistoryGaps& gaps_;
 };
 
-}  // namespace gavel::statemachine
+}  // namespace gavel::statemachine::legacy

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,13 +11,13 @@
 #include <vector>
 
 #include "statemachine/containers/name_index.h"
-#include "statemachine/keys/past.h"
+#include "statemachine/history/changes.h"
 #include "statemachine/limits.h"
 #include "statemachine/retention/fair_share.h"
 #include "statemachine/retention/history_gaps.h"
 #include "statemachine/step.h"
 
-namespace gavel::statemachine {
+namespace gavel::statemachine::legacy {
 
 // The room that a piece of the past takes, alike on every member.
 std::uint64_t footprint(const PastVersion& version);
@@ -59,11 +58,10 @@ public:
         bool ends_in_deletion{};
     };
 
-    explicit Versions(const Limits& limits);
+    Versions(const Limits& limits, HistoryGaps& gaps);
 
-    // A key is changed, once by a command; null: it was not there, or is not any more. Returns what
-    // is to take the place of `after`: of one that is created it says which deletion it follows.
-    Ptr<KeyValue> note(Step& step, const Ptr<KeyValue>& before, const Ptr<KeyValue>& after);
+    // A command replaces or deletes this value.
+    void note(Step& step, const Ptr<KeyValue>& before, bool is_deleted);
 
     // Forgets what is too old, a few at a time, so that no command has much to do.
     void expire(Step& step);
@@ -76,7 +74,6 @@ public:
     std::size_t erase(Step& step, std::string_view key, bool is_present);
 
     void load(Ptr<PastVersion> version, RowMeasure measure);
-    void load(Ptr<HistoryGap> gap, RowMeasure measure) { gaps_.load(std::move(gap), measure); }
     // Called once all is loaded. False: no commands can have left this.
     [[nodiscard]] bool finish_load(Revision floor);
 
@@ -94,22 +91,8 @@ public:
         std::string_view key{};
         const Past* past{};
     };
-    // The pasts that end in a deletion, so all of keys that are gone: with the prefix, strictly
-    // after `after` (when not empty), in bytewise order.
-    std::vector<Named> list_deleted(std::string_view prefix, std::string_view after,
-                                    std::size_t limit) const;
-    Revision last_deletion(std::string_view prefix) const;  // Of those; 0: there is none.
+    const DeletedKeys& deleted() const { return deleted_; }
     void visit_pasts(const std::function<void(const Named&)>& visit) const;
-    // What the key was at a revision that is not above the applied slot. `present` is null when it
-    // is not there now, `past` when nothing is kept of it.
-    KeyAt at(std::string_view key, const Ptr<KeyValue>& present, const Past* past,
-             Revision revision) const;
-    // From there on, what the key was is known.
-    Revision known_from(std::string_view key, const Ptr<KeyValue>& present, const Past* past) const;
-    // Returns the key's oldest value that is known, if no deletion precedes it.
-    static const KeyValue* oldest_value(const Ptr<KeyValue>& present, const Past* past);
-    // Returns the revision from which the key was absent until this value's key was created.
-    Revision absent_from(const KeyValue& value) const;
 
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
@@ -135,7 +118,7 @@ private:
     const Limits& limits_;
     NameIndex<std::unique_ptr<Record>, NameOfRecord> records_;
     // Only these need an order of their own: the others have that of the keys.
-    std::map<std::string_view, const Record*> deleted_;
+    DeletedKeys deleted_;
     std::list<Turn> turns_;
     bool is_in_order_ = true;  // False only within a command.
     std::uint64_t bytes_{};
@@ -143,7 +126,7 @@ private:
     FairShare older_;
     std::optional<std::list<Turn>::iterator>
         newest_older_;  // The older turns are a prefix of turns_.
-    HistoryGaps gaps_;
+    HistoryGaps& gaps_;
 };
 
-}  // namespace gavel::statemachine
+}  // namespace gavel::statemachine::legacy

@@ -1,4 +1,4 @@
-#include "statemachine/keys/versions.h"
+#include "statemachine/legacy/versions.h"
 
 #include <algorithm>
 #include <tuple>
@@ -6,7 +6,7 @@
 
 #include "base/invariant.h"
 
-namespace gavel::statemachine {
+namespace gavel::statemachine::legacy {
 
 namespace {
 
@@ -26,9 +26,7 @@ bool is_deletion(const KeyRecord& change) {
     return std::holds_alternative<Ptr<KeyDeletion>>(change);
 }
 
-Revision revision_of(const Versions::Piece& piece) {
-    return statemachine::revision_of(piece.version->change);
-}
+Revision revision_in(const Versions::Piece& piece) { return revision_of(piece.version->change); }
 
 bool goes_before(const Versions::Turn& one, const Versions::Turn& other) {
     if (one.over != other.over) return one.over < other.over;
@@ -43,21 +41,7 @@ FairShare::Item share_item_of(const Versions::Turn& turn) {
             .category = FairShare::category_of({Subject::Kind::key, turn.record->key})};
 }
 
-// It was deleted and put again at once, or not there before. `deleted` is the revision of the
-// deletion.
-Ptr<KeyValue> created_after(Revision deleted, const Ptr<KeyValue>& value) {
-    if (deleted == value->deleted_before) return value;
-    KeyValue created = *value;
-    created.deleted_before = deleted;
-    return std::make_shared<const KeyValue>(std::move(created));
-}
-
 }  // namespace
-
-Revision revision_of(const KeyRecord& change) {
-    if (const auto* put = std::get_if<Ptr<KeyValue>>(&change)) return (*put)->modified;
-    return std::get<Ptr<KeyDeletion>>(change)->revision;
-}
 
 std::uint64_t footprint(const PastVersion& version) {
     if (const auto* put = std::get_if<Ptr<KeyValue>>(&version.change)) {
@@ -71,29 +55,15 @@ std::uint64_t footprint(const PastVersion& version) {
            deletion.reason.size() + deletion.identity.size();
 }
 
-Versions::Versions(const Limits& limits)
-    : limits_(limits),
-      older_(limits.version_bytes / version_groups),
-      gaps_(HistoryGap::Kind::key_history, limits.history_gaps) {
+Versions::Versions(const Limits& limits, HistoryGaps& gaps)
+    : limits_(limits), older_(limits.version_bytes / version_groups), gaps_(gaps) {
     invariant(limits.versions_per_key > 0, "a past keeps its newest piece");
 }
 
-Ptr<KeyValue> Versions::note(Step& step, const Ptr<KeyValue>& before, const Ptr<KeyValue>& after) {
-    if (!before) {
-        const Past* past = after ? find(after->key) : nullptr;
-        if (past == nullptr) return after;
-        invariant(is_deletion(past->back().version->change), "the past of what is gone ends so");
-        return created_after(revision_of(past->back()), after);
-    }
-    invariant(before->modified < step.revision, "a command changes a key once");
+void Versions::note(Step& step, const Ptr<KeyValue>& before, bool is_deleted) {
     Record& record = record_of(before->key);
     add(step, record, before);
-    if (!after) {
-        bury(step, record, before);
-    } else if (after->created == step.revision) {
-        return created_after(step.revision, after);
-    }
-    return after;
+    if (is_deleted) bury(step, record, before);
 }
 
 Versions::Record& Versions::record_of(const std::string& key) {
@@ -109,7 +79,7 @@ void Versions::note_end(Record& record) {
     const bool is_deleted = !record.past.empty() && is_deletion(record.past.back().version->change);
     if (std::exchange(record.ends_in_deletion, is_deleted) == is_deleted) return;
     if (is_deleted) {
-        deleted_.emplace(record.key, &record);
+        deleted_.emplace(record.key, revision_in(record.past.back()));
     } else {
         deleted_.erase(record.key);
     }
@@ -127,7 +97,7 @@ void Versions::bury(Step& step, Record& record, const Ptr<KeyValue>& last) {
 }
 
 void Versions::add(Step& step, Record& record, KeyRecord change) {
-    Turn turn{step.revision, statemachine::revision_of(change), step.age_clock, &record};
+    Turn turn{step.revision, revision_of(change), step.age_clock, &record};
     auto version = std::make_shared<const PastVersion>(
         PastVersion{.change = std::move(change), .over = turn.over, .over_at = turn.over_at});
     const RowMeasure measure = step.rows.put(version_row(record.key, turn.revision), version);
@@ -278,8 +248,8 @@ Revision Versions::floor(std::string_view name, bool is_prefix) const {
 
 void Versions::load(Ptr<PastVersion> version, RowMeasure measure) {
     Record& record = record_of(name_of(version->change));
-    const Turn turn{version->over, statemachine::revision_of(version->change), version->over_at,
-                    &record, footprint(*version)};
+    const Turn turn{version->over, revision_of(version->change), version->over_at, &record,
+                    footprint(*version)};
     bytes_ += turn.bytes;
     record.past.push_back({std::move(version), measure, turns_.insert(turns_.end(), turn)});
 }
@@ -317,26 +287,6 @@ const Versions::Past* Versions::find(std::string_view key) const {
     return found == nullptr ? nullptr : &(*found)->past;
 }
 
-std::vector<Versions::Named> Versions::list_deleted(std::string_view prefix, std::string_view after,
-                                                    std::size_t limit) const {
-    std::vector<Named> found;
-    const bool from_prefix = after.empty() || after < prefix;
-    auto at = from_prefix ? deleted_.lower_bound(prefix) : deleted_.upper_bound(after);
-    for (; at != deleted_.end() && found.size() < limit; ++at) {
-        if (!at->first.starts_with(prefix)) break;
-        found.push_back({at->first, &at->second->past});
-    }
-    return found;
-}
-
-Revision Versions::last_deletion(std::string_view prefix) const {
-    Revision last = 0;
-    for (auto at = deleted_.lower_bound(prefix);
-         at != deleted_.end() && at->first.starts_with(prefix); ++at)
-        last = std::max(last, at->second->past.back().turn->revision);
-    return last;
-}
-
 void Versions::visit_pasts(const std::function<void(const Named&)>& visit) const {
     for (auto turn = turns_.begin(); turn != turns_.end(); ++turn) {
         const Record& record = *turn->record;
@@ -344,46 +294,10 @@ void Versions::visit_pasts(const std::function<void(const Named&)>& visit) const
     }
 }
 
-KeyAt Versions::at(std::string_view key, const Ptr<KeyValue>& present, const Past* past,
-                   Revision revision) const {
-    if (present && present->modified <= revision) return {present, true};
-    if (past != nullptr) {
-        const auto later = std::ranges::upper_bound(
-            *past, revision, {}, [](const Piece& piece) { return revision_of(piece); });
-        if (later != past->begin()) {
-            const auto* put = std::get_if<Ptr<KeyValue>>(&std::prev(later)->version->change);
-            return {put != nullptr ? *put : nullptr, true};
-        }
-    }
-    return {nullptr, revision >= known_from(key, present, past)};
-}
-
-Revision Versions::known_from(std::string_view key, const Ptr<KeyValue>& present,
-                              const Past* past) const {
-    if (past != nullptr && is_deletion(past->front().version->change)) {
-        return revision_of(past->front());
-    }
-    const KeyValue* oldest = oldest_value(present, past);
-    if (oldest == nullptr) return floor(key, false);
-    return oldest->created != oldest->modified ? oldest->modified : absent_from(*oldest);
-}
-
-const KeyValue* Versions::oldest_value(const Ptr<KeyValue>& present, const Past* past) {
-    if (past == nullptr) return present.get();
-    const auto* value = std::get_if<Ptr<KeyValue>>(&past->front().version->change);
-    return value != nullptr ? value->get() : nullptr;
-}
-
-Revision Versions::absent_from(const KeyValue& value) const {
-    if (value.deleted_before != 0) return value.deleted_before;
-    return std::min(floor(value.key, false), value.created);
-}
-
 void Versions::append_rows(std::vector<Row>& rows) const {
-    gaps_.append_rows(rows);
     visit_pasts([&rows](const Named& one) {
         for (const Piece& piece : *one.past) {
-            rows.push_back({version_row(one.key, revision_of(piece)), piece.version});
+            rows.push_back({version_row(one.key, revision_in(piece)), piece.version});
         }
     });
 }
@@ -400,7 +314,7 @@ void Versions::check_invariants() const {
             bytes += footprint(*piece.version);
             invariant(&piece.turn->record->past == &past &&
                           piece.turn->over == piece.version->over &&
-                          piece.turn->revision == revision_of(piece),
+                          piece.turn->revision == revision_in(piece),
                       "each piece has its turn");
         }
         const bool is_deleted = is_deletion(past.back().version->change);
@@ -419,7 +333,6 @@ void Versions::check_invariants() const {
     invariant(
         older_bytes == older_.weight() && std::ranges::is_partitioned(turns_, &Turn::is_older),
         "the older pieces come first, and are counted");
-    gaps_.check_invariants(floor_);
 }
 
-}  // namespace gavel::statemachine
+}  // namespace gavel::statemachine::legacy

@@ -6,25 +6,22 @@
 #include <utility>
 #include <vector>
 
+#include "statemachine/legacy/retained_changes.h"
 #include "statemachine/limits.h"
-#include "statemachine/retention/retained_changes.h"
 #include "statemachine/step.h"
 #include "statemachine/subject.h"
 
-namespace gavel::statemachine {
-
-// The room that a change takes, alike on every member.
-std::uint64_t footprint(const Change& change);
+namespace gavel::statemachine::legacy {
 
 // The latest changes, for watches that resume: the oldest are forgotten when there are too many or
 // their values take too much room. The floor tells up to where. From level 8 on they pass to
 // RetainedChanges instead, which keeps them for the prefixes that change little.
-class History {
+class WatchHistory {
 public:
-    explicit History(const Limits& limits) : limits_(limits), retained_(limits) {}
+    WatchHistory(const Limits& limits, HistoryGaps& gaps)
+        : limits_(limits), retained_(limits, gaps) {}
 
-    // Gives the step's events their identity and keeps them. Returns them.
-    std::vector<Event> add(Step& step);
+    void add(Step& step, Ptr<Change> change);
     // Enforces the limits. Every command ends with this.
     void trim(Step& step);
     // Forgets the changes with a value of the key, but for that of `present`. Returns whether
@@ -32,7 +29,6 @@ public:
     bool erase(Step& step, std::string_view key, Revision present);
 
     void load(Ptr<Change> change, RowMeasure measure) { keep(std::move(change), measure); }
-    void load(Ptr<HistoryGap> gap, RowMeasure measure) { retained_.load(std::move(gap), measure); }
     void finish_load(Revision floor);
 
     // Every change above it is here.
@@ -41,6 +37,7 @@ public:
     Revision floor(const Subject& subject, bool is_prefix) const;
     std::vector<Ptr<Change>> since(Revision revision, std::size_t limit) const;
     std::vector<Ptr<Change>> before(Revision revision, std::size_t limit) const;
+    void erase_rows(Step& step) const;
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
 
@@ -55,4 +52,4 @@ private:
     RetainedChanges retained_;
 };
 
-}  // namespace gavel::statemachine
+}  // namespace gavel::statemachine::legacy

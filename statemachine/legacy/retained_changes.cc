@@ -1,4 +1,4 @@
-#include "statemachine/retention/retained_changes.h"
+#include "statemachine/legacy/retained_changes.h"
 
 #include <map>
 #include <string>
@@ -6,7 +6,7 @@
 
 #include "base/invariant.h"
 
-namespace gavel::statemachine {
+namespace gavel::statemachine::legacy {
 namespace {
 
 // The memory that a change takes beyond its footprint. It is a constant, not a sizeof, because all
@@ -26,10 +26,8 @@ FairShare::Item item_of(const StoredChange& stored) {
 
 }  // namespace
 
-RetainedChanges::RetainedChanges(const Limits& limits)
-    : limits_(limits),
-      share_(limits.retained_history_bytes / retained_groups),
-      gaps_(HistoryGap::Kind::watch_history, limits.history_gaps) {}
+RetainedChanges::RetainedChanges(const Limits& limits, HistoryGaps& gaps)
+    : limits_(limits), share_(limits.retained_history_bytes / retained_groups), gaps_(gaps) {}
 
 void RetainedChanges::add(Step& step, StoredChange stored, Revision floor) {
     gaps_.start(step, floor);
@@ -122,7 +120,11 @@ void RetainedChanges::append_before(Revision revision, std::size_t limit,
 void RetainedChanges::append_rows(std::vector<Row>& rows) const {
     for (const auto& [revision, stored] : changes_)
         rows.emplace_back(history_row(revision), stored.change);
-    gaps_.append_rows(rows);
+}
+
+void RetainedChanges::erase_rows(Step& step) const {
+    for (const auto& [revision, stored] : changes_)
+        step.rows.erase(history_row(revision), stored.measure);
 }
 
 void RetainedChanges::check_invariants(Revision recent_floor) const {
@@ -132,7 +134,6 @@ void RetainedChanges::check_invariants(Revision recent_floor) const {
               "the retained changes are counted and bounded");
     invariant(changes_.empty() || (gaps_.has_started() && changes_.rbegin()->first <= recent_floor),
               "the retained changes precede the recent ones");
-    gaps_.check_invariants(recent_floor);
 }
 
-}  // namespace gavel::statemachine
+}  // namespace gavel::statemachine::legacy
