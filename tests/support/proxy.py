@@ -104,6 +104,9 @@ class Proxy:
     def close(self) -> None:
         self.is_closed = True
         shut_down(self.server)
+        self.disconnect()
+
+    def disconnect(self) -> None:
         for connection in self.connections.copy():
             connection.abort()
 

@@ -196,8 +196,13 @@ class Driver:
     def read(self, cache: str = 'cache', **more: object) -> dict[str, Any]:
         return self.ask('read', 'reader', cache=cache, **more)
 
+    def disconnect(self) -> None:
+        """Closes the connections through the proxies. A fault that is chosen later misses an open stream."""
+        for proxy in self.proxies:
+            proxy.disconnect()
+
     def reject_everything(self) -> None:
-        """Returns after the first rejection, when a single watch has no open poll any more."""
+        """Returns after the first rejection, when a single watch has no open stream or poll any more."""
         rejected: list[bytes] = []
 
         def reject(request: bytes) -> Rejection:
@@ -205,6 +210,7 @@ class Driver:
             return Rejection(503, 'no-leader')
 
         self.faults.choose = reject
+        self.disconnect()
         await_that('a request is rejected', lambda: rejected, 10)
 
     def end(self, do: str = 'leave', id: str = 'a') -> object:

@@ -84,12 +84,16 @@ def test_a_closed_cache_is_stopped_and_sends_no_more_requests(setup: SharedSetup
     driver.cache(control, 'control')
     began = time.monotonic()
     assert driver.end('cancel', 'cache') is None and time.monotonic() - began < 1
-    # A poll that was sent just before the cache was closed passes the proxy meanwhile.
+    # A request that was sent just before the cache was closed passes the proxy meanwhile.
     setup.write({f'{control}a': '1'})
     driver.take('change', 'control')
     sent = driver.faults.script()
     setup.write({f'{closed}a': '1'})
-    await_that('the other cache has polled twice', lambda: len(sent) >= 2, 10)
+    for count in 1, 2:
+        driver.disconnect()
+        await_that('the other cache has reconnected', lambda: len(sent) >= count, 10)
+        setup.write({f'{control}a': str(count)})
+        driver.take('change', 'control')
     assert not any(b'closed' in request for request in sent) and not driver.has('change', 'cache')
     read = driver.read()
     assert (read['state'], read['entries']) == ('stopped', [])
@@ -112,7 +116,10 @@ def test_a_reload_is_swapped_in_whole_and_reported_as_one_difference(setup: Shar
     def compact(request: bytes) -> Fault | Rejection:
         if b'cursor=' in request:
             between_pages.append(driver.read())
-        return rejections.pop() if b'since=' in request and rejections else Fault.NONE
+        if b'since=' not in request or not rejections:
+            return Fault.NONE
+        # Only a cache's own poll tells it to reload. A rejected stream makes it poll.
+        return rejections.pop() if request.startswith(b'GET') else rejections[0]
 
     driver.faults.choose = compact
     change = driver.take('change', 'cache')
@@ -223,8 +230,21 @@ def file_of(setup: SharedSetup) -> Path:
     return folder / 'cache.json'
 
 
+def saved_in(file: Path) -> dict[str, Any]:
+    """Returns the first line's document, with the changes of all further complete lines."""
+    first, *rest = file.read_text().split('\n')
+    saved = json.loads(first)
+    entries = {each['key']: each for each in saved['entries']}
+    for line in map(json.loads, rest[:-1]):
+        entries.update((each['key'], each) for each in line['entries'])
+        for key in line['deleted']:
+            entries.pop(key, None)
+        saved['revision'] = line['revision']
+    return {**saved, 'entries': list(entries.values())}
+
+
 def expect_saved(setup: SharedSetup, file: Path, revision: int) -> None:
-    saved = json.loads(file.read_text())
+    saved = saved_in(file)
     assert saved.pop('revision') >= revision and stat.S_IMODE(file.stat().st_mode) == 0o600
     saved['entries'].sort(key=lambda each: each['key'])
     assert saved == {'format': 1, 'prefix': setup.prefix,
@@ -241,7 +261,7 @@ def test_a_cache_starts_from_its_file_during_an_outage_and_then_catches_up(setup
     await_that('the first load is saved', file.exists, 5)
     expect_saved(setup, file, revision)
     revision = setup.write({f'{app}a': 'second'})
-    await_that('a change is saved', lambda: json.loads(file.read_text())['revision'] >= revision, 5)
+    await_that('a change is saved', lambda: saved_in(file)['revision'] >= revision, 5)
     revision = setup.write({f'{app}a': 'third'})
     assert 'error' not in driver.ask('await', cache='cache', revision=revision, timeout=10)
     assert driver.end('cancel', 'cache') is None and not driver.log()
@@ -249,7 +269,7 @@ def test_a_cache_starts_from_its_file_during_an_outage_and_then_catches_up(setup
     assert list(file.parent.iterdir()) == [file]
 
     # This is the file after an edit on Windows.
-    saved, before = json.loads(file.read_text()), setup.entries(app)
+    saved, before = saved_in(file), setup.entries(app)
     file.write_text(json.dumps(saved, indent=1), encoding='utf-8-sig', newline='\r\n')
     difference = {f'{app}b': None, f'{app}c': 'new'}
     setup.write(difference)
@@ -267,11 +287,26 @@ def test_a_cache_starts_from_its_file_during_an_outage_and_then_catches_up(setup
 
 
 @at_one_member
+def test_a_cache_file_is_read_with_its_appended_lines_up_to_an_incomplete_one(setup: SharedSetup) -> None:
+    driver, app, file = setup.driver(), setup.prefix, file_of(setup)
+    a, b, c = ({'key': f'{app}{name}', 'value': b64(name.encode()), 'content_type': 'text/plain',
+                'revision': 1} for name in 'abc')
+    lines = [{'format': 1, 'prefix': app, 'revision': 1, 'entries': [{**a, 'version': 1}, {**b, 'version': 1}]},
+             {'revision': 2, 'entries': [{**c, 'version': 1}], 'deleted': [a['key']]},
+             {'revision': 3, 'entries': [], 'deleted': [b['key']]}]
+    file.write_text('\n'.join(map(json.dumps, lines)))
+    driver.faults.choose = lambda _: Rejection(503, 'no-leader')
+    assert driver.cache(app, file=str(file), timeout=0.2)['revision'] == 2
+    assert driver.read()['entries'] == [b, c]
+
+
+@at_one_member
 def test_an_unusable_cache_file_causes_a_warning_and_is_ignored(setup: SharedSetup) -> None:
     driver, app, file = setup.driver(), setup.prefix, file_of(setup)
     revision = setup.write({f'{app}a': 'v'})
     valid = {'format': 1, 'prefix': app, 'revision': 1, 'entries': []}
     unusable = {'empty': '', 'truncated': json.dumps(valid)[:-9],
+                'bad-line': json.dumps(valid) + '\n{"revision":\n',
                 'other-format': json.dumps({**valid, 'format': 2}),
                 'bad-entry': json.dumps({**valid, 'entries': [{'key': f'{app}a', 'value': 7}]})}
     driver.faults.choose = lambda _: Rejection(503, 'no-leader')

@@ -131,8 +131,7 @@ class Clients(contextlib.ExitStack):
             driver.take('opened', 'cache')
 
     def disconnect(self) -> None:
-        for connection in self.link.connections.copy():
-            connection.abort()
+        self.link.disconnect()
 
     def failures(self) -> list[str]:
         exited = [f'gavel: {name}: {self.output_of(name)}' for name, command in self.commands.items()

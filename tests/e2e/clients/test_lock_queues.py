@@ -155,7 +155,9 @@ def test_6_a_first_request_that_arrives_late_costs_no_place_in_the_queue(setup: 
 def test_6_a_long_wait_is_renewed_before_a_proxy_closes_it(setup: Setup) -> None:
     token = setup.ask('PUT', '/v1/locks/deploy?ttl=5m')['token']
     driver = setup.driver()
-    asked: dict[bytes, list[float]] = {b'PUT /v1/locks/deploy': [], b'GET /v1/watch': []}
+    acquires: list[float] = []
+    watches: list[float] = []
+    asked = {b'PUT /v1/locks/deploy': acquires, b'GET /v1/watch': watches, b'POST /v1/watch': watches}
 
     def choose(request: bytes) -> Fault:
         asked.get(request.partition(b'?')[0], []).append(time.monotonic())
@@ -167,11 +169,9 @@ def test_6_a_long_wait_is_renewed_before_a_proxy_closes_it(setup: Setup) -> None
     setup.await_queue(1)
     setup.driver().send('hold', names=['deploy'])
     order = setup.await_queue(2)
-    await_that('both are asked again', lambda: all(times and times[-1] - times[0] > 5
-                                                   for times in asked.values()), 27)
-    acquires, polls = asked.values()
+    await_that('the acquire is sent again', lambda: acquires[-1] - acquires[0] > 5, 27)
     assert len(acquires) < 8 and setup.await_queue(2) == order
-    assert len(polls) < 4 + (polls[-1] - polls[0]) / 1.5, 'an idle watch polls every 1.5 s'
+    assert len(watches) < 6 + (watches[-1] - watches[0]) / 1.5, 'an idle watch sends few requests'
     setup.ask('DELETE', f'/v1/locks/deploy?token={token}')
     assert driver.take('held')['session'] == order[0]
 

@@ -88,7 +88,9 @@ def test_concurrent_first_requests_share_one_sign_in(setup: SharedSetup) -> None
     jwt = workload.file.read_text()
     assert workload.sign_ins() == [jwt] and len(workload.used_tokens()) == 1
     assert b'authorization' not in workload.sent[0].lower()
-    assert [jwt.encode() in each for each in workload.sent] == [True] + [False] * 8
+    sign_in, *others = workload.sent  # Some of the puts may share a batch.
+    assert jwt.encode() in sign_in and not any(jwt.encode() in each for each in others)
+    assert sum(each.count(b'PUT /v1/config/') for each in others) == 8
     assert setup.metadata(f'{setup.prefix}0')['identity'] == workload.name
 
 
