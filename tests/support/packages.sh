@@ -32,10 +32,11 @@ make_version() {
 at() { on "$1" "unset GAVEL_ENDPOINTS; $2"; }
 
 # usage: apt_at N ARGUMENT...
-# Runs apt-get without a terminal, and fails if it prompts or if a member blocks it.
+# Runs apt-get without a terminal, and fails if it prompts or if a member blocks it, which takes at
+# least the unit's 90 s. Linux shares the processors by session, so apt-get gets its own.
 apt_at() {
     local said
-    said=$(at "$1" "timeout 50 apt-get --yes -o Dpkg::Use-Pty=0 ${*:2} </dev/null" 2>&1) ||
+    said=$(at "$1" "setsid --wait timeout 85 apt-get --yes -o Dpkg::Use-Pty=0 ${*:2} </dev/null" 2>&1) ||
         fail "apt-get ${*:2} on machine $1: $said"
     echo "$said"
 }

@@ -15,6 +15,7 @@ from support.asking import Answer, await_that
 from support.cluster import Cluster
 from support.levels import PREVIOUS, gaveld_of, released_file
 from support.member import MIB, Member
+from support.proxy import Proxy
 from support.run import Run
 from system.storage.cgroups import Cgroup, launch_with, scratch_cgroup
 
@@ -177,25 +178,27 @@ def test_concurrent_transactions_do_not_outrun_the_removal_of_key_history(run: R
         assert 16 * MIB < leader.metric('gavel_version_bytes') < 64 * MIB
 
 
-def test_the_queue_for_a_stalled_follower_fits_the_memory_of_the_leader(run: Run) -> None:
-    with in_cgroups(run, 256 * MIB, '--peer-queue=1GiB') as (cluster, _):
+def test_the_queue_for_a_slow_follower_fits_the_memory_of_the_leader(run: Run) -> None:
+    # The link keeps moving, because the leader closes one that stalls for 3 s, and frees its queue.
+    options = '--peer-queue=1GiB', '--election-timeout=8s'
+    with scratch_cgroup() as top, Cluster(run, 3, options) as cluster, contextlib.ExitStack() as held:
+        links = {each.name: held.enter_context(Proxy(each.peer_port, 1024 * MIB)) for each in cluster.members}
+        cluster.set_initial_cluster({name: f'127.0.0.1:{link.port}' for name, link in links.items()})
+        for member in cluster.members:
+            cgroup = top.child(member.name)
+            cgroup.limit(256 * MIB)
+            launch_with(member, cgroup.launcher())
+        cluster.start()
         leader = cluster.leader()
-        follower = next(member for member in cluster.members if member is not leader)
+        next(link for name, link in links.items() if name != leader.name).bytes_per_second = MIB // 4
 
-        def drops_messages() -> bool:
-            cluster.expect_healthy()
-            follower.send(signal.SIGSTOP)
-            try:
-                for number in range(64):  # The kernel's buffers can take 36 MiB.
-                    assert cluster.put(f'key/{number % 4}', MIB, leader).ok
-                    if leader.metric('gavel_peer_messages_dropped_total') > 0:
-                        return True
-                return False
-            finally:
-                follower.send(signal.SIGCONT)
+        def drops_messages_after_put(number: int) -> bool:
+            assert cluster.put(f'key/{number % 4}', MIB, leader).ok
+            return leader.metric('gavel_peer_messages_dropped_total') > 0
 
-        # If TCP stalls too, the leader closes the connection before its queue is full.
-        assert any(drops_messages() for _ in range(3))
+        # The queue may take 8 MiB under this limit. Without the limit, all these values would fit.
+        assert any(map(drops_messages_after_put, range(200)))
+        assert leader.runs()
 
 
 def test_plain_idempotency_keys_leave_memory_for_locks_and_other_writes(run: Run) -> None:
