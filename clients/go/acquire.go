@@ -376,7 +376,7 @@ func (a *acquisition) request(s *Session, wait string) (*request, error) {
 	}
 	var locks []object
 	for _, name := range a.names {
-		if err := checkNames(name); err != nil {
+		if err := checkName(name); err != nil {
 			return nil, err
 		}
 		locks = append(locks, withMode(object{"name": name}))

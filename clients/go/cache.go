@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// freshFor is how long a cache stays ready, from when its last confirmed poll was sent.
+	// freshFor is how long a cache stays ready, from the time at which it was last known to be current.
 	freshFor = 4500 * time.Millisecond
 	// fileWait is how long a cache with a valid file waits for the cluster.
 	fileWait = 2 * time.Second
@@ -31,18 +31,18 @@ const (
 // retries through outages, compaction, denials and credential renewals until Close. It is safe for concurrent use.
 type Cache struct {
 	cacheConfig
-	client     *Client
-	prefix     string
-	file       *cacheFile // This is nil without CacheFile.
-	stop       context.CancelFunc
-	closing    sync.Once
-	callbacks  callbackQueue
-	firstLoad  chan struct{} // This is signalled when a load succeeds or is rejected.
-	transition chan struct{}
+	client    *Client
+	prefix    string
+	poller    *poller
+	file      *cacheFile // This is nil without CacheFile.
+	stop      context.CancelFunc
+	closing   sync.Once
+	callbacks callbackQueue
+	firstLoad chan struct{} // This is signalled when a load succeeds or is rejected.
 
 	mutex     sync.Mutex
 	contents  Snapshot
-	isShared  bool // The contents were handed out, so the next change must copy them.
+	monitor   *time.Timer // This reports staleness even while a poll or a callback is blocked.
 	advanced  chan struct{}
 	confirmed *stamp     // This is nil until the cluster has provided a snapshot.
 	reported  CacheState // This is empty while the cache is being opened.
@@ -56,7 +56,9 @@ type Cache struct {
 // is returned at once. If the caller may read only a part of the prefix, the code is "partial-rights".
 func (c *Client) OpenCache(ctx context.Context, prefix string, options ...CacheOption) (*Cache, error) {
 	cache := &Cache{cacheConfig: cacheConfig{timeout: usualPatience}, client: c, prefix: prefix,
-		callbacks: callbackQueue{client: c}, firstLoad: make(chan struct{}, 1), transition: make(chan struct{}, 1)}
+		callbacks: callbackQueue{client: c}, firstLoad: make(chan struct{}, 1)}
+	cache.poller = c.newPoller(filter{name: prefix}, func(err error, _ time.Duration) { cache.recordFailure(err) })
+	cache.poller.isForCache = true
 	for _, option := range options {
 		option(&cache.cacheConfig)
 	}
@@ -77,7 +79,6 @@ func (c *Client) OpenCache(ctx context.Context, prefix string, options ...CacheO
 		cache.stop()
 		return nil, err
 	}
-	go cache.monitor(running)
 	if cache.file != nil {
 		if !hasSaved {
 			cache.file.save(running, cache.Snapshot) // The next cache with this path must find it taken.
@@ -97,6 +98,7 @@ func (c *Cache) finishOpening(cancelled error, hasSaved bool) error {
 		return c.failure
 	case c.confirmed != nil || hasSaved:
 		c.open()
+		c.monitor = time.AfterFunc(0, c.checkState)
 		return nil
 	case c.failure != nil && cancelled != nil:
 		late := *asError(c.failure)
@@ -113,24 +115,21 @@ func (c *Cache) finishOpening(cancelled error, hasSaved bool) error {
 // Get returns the entry for a full key, and whether it exists. Use Snapshot to read several keys at one revision.
 func (c *Cache) Get(key string) (Entry, bool) {
 	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	return c.contents.Get(key)
+	contents := c.contents
+	c.mutex.Unlock()
+	return contents.Get(key)
 }
 
 // Snapshot returns the current contents. Later changes do not affect the result.
 func (c *Cache) Snapshot() Snapshot {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	c.isShared = true
+	c.catchUp()
 	return c.contents
 }
 
 // Revision returns the revision of the contents. Within one cluster history it never decreases.
-func (c *Cache) Revision() int64 {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	return c.contents.revision
-}
+func (c *Cache) Revision() int64 { return c.Snapshot().revision }
 
 // State computes the state from the clock, so it is also correct after the process was paused.
 func (c *Cache) State() CacheState {
@@ -158,6 +157,7 @@ func (c *Cache) WaitFor(ctx context.Context, revision int64) error {
 		if c.advanced == nil {
 			c.advanced = make(chan struct{})
 		}
+		c.catchUp()
 		reached, state, advanced := c.contents.revision, c.reported, c.advanced
 		isLoaded := c.confirmed != nil
 		c.mutex.Unlock()
@@ -166,6 +166,9 @@ func (c *Cache) WaitFor(ctx context.Context, revision int64) error {
 		}
 		if state == CacheStopped {
 			return failure(nil, "closed", "the cache of %q was closed at revision %d", c.prefix, reached)
+		}
+		if s := c.poller.subscription.Load(); s != nil {
+			s.wakeAfter(reached)
 		}
 		if err := pause(ctx, forever, advanced); err != nil {
 			return err
@@ -178,6 +181,7 @@ func (c *Cache) Close() {
 	c.closing.Do(func() {
 		c.stop()
 		c.mutex.Lock()
+		c.catchUp()
 		c.report(CacheStopped)
 		c.wakeWaiters()
 		wasLoaded := c.confirmed != nil
@@ -190,16 +194,15 @@ func (c *Cache) Close() {
 
 // follow loads a snapshot and applies the changes after it, until ctx is done.
 func (c *Cache) follow(ctx context.Context) {
-	f := c.client.newFeed("prefix", c.prefix, func(err error, _ time.Duration) { c.recordFailure(err) })
-	f.isForCache = true
+	defer c.poller.close()
 	for position, rest := "", firstPause; ctx.Err() == nil; {
-		var next batch
+		var next delivery
 		var err error
 		if position == "" {
-			if next, err = f.snapshot(ctx, c.prefix); err == nil {
+			if next, err = c.poller.snapshot(ctx); err == nil {
 				c.replace(next)
 			}
-		} else if next, err = f.poll(ctx, position, c.nextWait()); err == nil {
+		} else if next, err = c.poller.next(ctx, position, c.nextWait()); err == nil {
 			c.apply(next)
 			rest = firstPause
 		}
@@ -235,47 +238,47 @@ func (c *Cache) recordFailure(err error) {
 	}
 }
 
-// replace swaps in a snapshot. It was read after the poll of its batch, so it is at least as current.
-func (c *Cache) replace(loaded batch) {
-	contents := Snapshot{entries: map[string]Entry{}}
+// replace swaps in a snapshot. It was read after the poll of its delivery, so it is at least as current.
+func (c *Cache) replace(loaded delivery) {
+	var entries []*Entry
 	for _, page := range loaded.updates {
-		contents.apply(page)
+		for _, change := range page.Changes {
+			entries = append(entries, change.Entry)
+		}
 	}
-	changes := contents.changesSince(c.Snapshot())
-	c.publish(contents.revision, func() []Change {
-		c.contents, c.isShared = contents, false
+	contents := Snapshot{revision: revisionOf(loaded.position), root: newTree(entries)}
+	c.publish(contents.revision, func() func() []Change {
+		old := c.contents
+		c.contents, c.contents.load = contents, old.load+1
 		c.confirm(loaded.sent)
 		if c.reported == "" {
 			c.open()
-			return nil
+			return func() []Change { return nil }
 		}
-		return changes
+		return func() []Change { return changesBetween(old.root, contents.root) }
 	})
 }
 
-func (c *Cache) apply(polled batch) {
-	for _, update := range polled.updates {
-		c.publish(update.Revision, func() []Change {
-			if c.isShared {
-				c.contents, c.isShared = c.contents.clone(), false
-			}
-			c.contents.apply(update)
-			return update.Changes
+func (c *Cache) apply(next delivery) {
+	for _, update := range next.updates {
+		c.publish(update.Revision, func() func() []Change {
+			c.contents = c.contents.with(update)
+			return func() []Change { return update.Changes }
 		})
 	}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	if revision := revisionOf(polled.position); revision > c.contents.revision && c.reported != CacheStopped {
-		c.contents.revision = revision
-		c.wakeWaiters()
+	c.advance(revisionOf(next.position))
+	if next.isCurrent {
+		c.confirm(next.sent)
 	}
-	if polled.isCurrent {
-		c.confirm(polled.sent)
-	}
+	c.scheduleCheck()
+	c.wakeWaiters() // A waiter whose revision has not been reached asks the feed to wake the cache again.
 }
 
-// publish changes the contents under the mutex, unless the cache is closed, and then reports the changes.
-func (c *Cache) publish(revision int64, change func() []Change) {
+// publish changes the contents under the mutex, unless the cache is closed. It then reports the changes, which are
+// listed only if a callback needs them.
+func (c *Cache) publish(revision int64, change func() (list func() []Change)) {
 	c.mutex.Lock()
 	if c.reported == CacheStopped {
 		c.mutex.Unlock()
@@ -284,24 +287,31 @@ func (c *Cache) publish(revision int64, change func() []Change) {
 	if c.file != nil {
 		signal(c.file.changed) // The writer needs the mutex, so it sees the change.
 	}
-	changes := change()
+	list := change()
 	c.wakeWaiters()
+	if c.onChange == nil {
+		c.mutex.Unlock()
+		return
+	}
+	c.scheduleCheck()
 	c.mutex.Unlock()
-	if c.onChange != nil && len(changes) > 0 {
+	changes := list()
+	for i, each := range changes {
+		if each.Entry != nil {
+			changes[i].Entry = each.Entry.clone()
+		}
+	}
+	if len(changes) > 0 {
 		c.client.runCallback(func() { c.onChange(c, changes, revision) })
 	}
 }
 
-// monitor reports staleness even while a poll or a callback is blocked.
-func (c *Cache) monitor(ctx context.Context) {
-	for ctx.Err() == nil {
-		rest := time.Second // A timer does not advance while the machine is suspended.
-		c.mutex.Lock()
-		if c.updateState() == CacheReady {
-			rest = shorter(rest, c.freshness())
-		}
-		c.mutex.Unlock()
-		pause(ctx, rest, c.transition)
+// checkState is not repeated while the feed guards the cache, so that idle caches need no timers.
+func (c *Cache) checkState() {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if isGuarded := c.catchUp(); c.updateState() != CacheReady || !isGuarded {
+		c.scheduleCheck()
 	}
 }
 
@@ -318,8 +328,46 @@ func (c *Cache) open() {
 	signal(c.firstLoad)
 }
 
+func (c *Cache) scheduleCheck() {
+	if c.monitor == nil || c.reported == CacheStopped {
+		return
+	}
+	rest := time.Second // A timer does not advance while the machine is suspended.
+	if c.reported == CacheReady {
+		rest = shorter(rest, c.freshness())
+	}
+	c.monitor.Reset(rest)
+}
+
+// catchUp takes over the bookmarks of the feed, which wake no cache. It reports whether the feed will wake this one
+// before it becomes stale.
+func (c *Cache) catchUp() (isGuarded bool) {
+	s := c.poller.subscription.Load()
+	if s == nil || c.reported == CacheStopped {
+		return false
+	}
+	applied, isGuarded := s.progress()
+	c.advance(applied.revision)
+	c.recordConfirmation(applied.confirmed)
+	return isGuarded
+}
+
+func (c *Cache) advance(revision int64) {
+	if revision > c.contents.revision && c.reported != CacheStopped {
+		c.contents.revision = revision
+	}
+}
+
+func (c *Cache) recordConfirmation(at stamp) {
+	if c.confirmed == nil || at.awake.After(c.confirmed.awake) {
+		kept := at
+		c.confirmed, c.failure = &kept, nil
+	}
+}
+
 // freshness returns how much longer the cache is ready.
 func (c *Cache) freshness() time.Duration {
+	c.catchUp()
 	if c.confirmed == nil {
 		return 0
 	}
@@ -335,7 +383,7 @@ func (c *Cache) stateByClock() CacheState {
 
 func (c *Cache) confirm(sent stamp) {
 	c.updateState() // The cache may have become stale unobserved.
-	c.confirmed, c.failure = &sent, nil
+	c.recordConfirmation(sent)
 	c.updateState()
 }
 
@@ -353,7 +401,7 @@ func (c *Cache) report(state CacheState) {
 	if c.onState != nil {
 		c.callbacks.add(func() { c.onState(c, state) })
 	}
-	signal(c.transition)
+	c.scheduleCheck()
 }
 
 func (c *Cache) warnOfStaleness() {

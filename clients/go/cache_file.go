@@ -1,35 +1,23 @@
 package gavel
 
 import (
+	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"sync"
 	"time"
 )
 
 const (
-	cacheFileFormat   = 1
 	cacheFileInterval = time.Second
+	// leastAppended keeps a small file from being replaced at every save.
+	leastAppended = 64 << 10
 )
-
-// A cacheDocument has the same form in the libraries of all languages.
-type cacheDocument struct {
-	Format   int     `json:"format"`
-	Prefix   *string `json:"prefix"`
-	Revision *int64  `json:"revision"`
-	Entries  []Entry `json:"entries"`
-}
-
-// Every library begins the file like this, so a corrupt one can still be recognised.
-var cacheFileHead = regexp.MustCompile(`^\{\s*"format":\s*\d+,\s*"prefix":\s*("(?:[^"\\]|\\.)*"),\s*"revision":`)
 
 // A cacheFile stores the contents of one cache. It replaces only an empty file, or a cache of the same prefix.
 type cacheFile struct {
@@ -39,6 +27,18 @@ type cacheFile struct {
 
 	mutex     sync.Mutex // This orders the writes, so that an older one cannot replace the last.
 	isFailing bool
+	written   *writtenFile // This is nil if the next save must replace the file.
+}
+
+// A writtenFile is the state in which the latest save has left the file.
+type writtenFile struct {
+	identity        os.FileInfo
+	firstLine, size int64
+	contents        Snapshot
+}
+
+func (w *writtenFile) is(info os.FileInfo, err error) bool {
+	return err == nil && os.SameFile(info, w.identity) && info.Size() == w.size
 }
 
 // load reports whether the file was usable. It fails if the file must not be replaced.
@@ -47,57 +47,28 @@ func (f *cacheFile) load() (Snapshot, bool, error) {
 	if !exists || err != nil {
 		return Snapshot{}, false, err
 	}
-	contents, err := f.parse(text)
+	contents, err := parseCacheFile(text, f.prefix)
 	if err != nil {
 		f.log.Printf("gavel: ignoring the cache file %s: %v", f.path, err)
 	}
 	return contents, err == nil, nil
 }
 
-func (f *cacheFile) readOwn() (text string, exists bool, err error) {
+func (f *cacheFile) readOwn() (text []byte, exists bool, err error) {
 	var saved []byte
 	info, err := os.Stat(f.path)
 	if err == nil && info.Mode().IsRegular() {
 		saved, err = os.ReadFile(f.path)
 	}
-	switch text = trimmedText(saved); {
+	switch text = bytes.TrimLeft(bytes.TrimPrefix(saved, []byte("\ufeff")), whiteSpace); {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", false, nil
+		return nil, false, nil
 	case err != nil:
-		return "", true, badFile(f.path, err)
-	case !info.Mode().IsRegular() || !f.isOwn(text):
-		return "", true, badFile(f.path, fmt.Errorf("is not a cache file of the prefix %q: choose another path, or remove it", f.prefix))
+		return nil, true, badFile(f.path, err)
+	case !info.Mode().IsRegular() || !isCacheFileOf(text, f.prefix):
+		return nil, true, badFile(f.path, fmt.Errorf("is not a cache file of the prefix %q: choose another path, or remove it", f.prefix))
 	}
 	return text, true, nil
-}
-
-func (f *cacheFile) isOwn(text string) bool {
-	if head := cacheFileHead.FindStringSubmatch(text); head != nil {
-		var prefix string
-		return json.Unmarshal([]byte(head[1]), &prefix) == nil && prefix == f.prefix
-	}
-	_, err := f.parse(text)
-	return err == nil || text == ""
-}
-
-func (f *cacheFile) parse(text string) (Snapshot, error) {
-	var document cacheDocument
-	switch err := json.Unmarshal([]byte(text), &document); {
-	case err != nil:
-		return Snapshot{}, err
-	case document.Format != cacheFileFormat || document.Prefix == nil || document.Revision == nil || document.Entries == nil:
-		return Snapshot{}, fmt.Errorf("it is not a cache file of format %d", cacheFileFormat)
-	case *document.Prefix != f.prefix:
-		return Snapshot{}, fmt.Errorf("it is for the prefix %q, not %q", *document.Prefix, f.prefix)
-	}
-	contents := Snapshot{*document.Revision, map[string]Entry{}}
-	for _, entry := range document.Entries {
-		if entry.Key == "" || !strings.HasPrefix(entry.Key, f.prefix) || entry.Value == nil {
-			return Snapshot{}, fmt.Errorf("its entry for %q is invalid", entry.Key)
-		}
-		contents.entries[entry.Key] = entry
-	}
-	return contents, nil
 }
 
 // saveChanges saves the contents after each change, at most once in an interval.
@@ -119,7 +90,10 @@ func (f *cacheFile) save(ctx context.Context, contents func() Snapshot) {
 	case <-f.changed: // This write includes the change.
 	default:
 	}
-	err := f.write(contents())
+	var err error
+	if current := contents(); !f.append(current) {
+		f.written, err = f.replace(current)
+	}
 	if err != nil && !f.isFailing {
 		f.log.Printf("gavel: cannot write the cache file %s: %v", f.path, err)
 	}
@@ -128,18 +102,45 @@ func (f *cacheFile) save(ctx context.Context, contents func() Snapshot) {
 	}
 }
 
-func (f *cacheFile) write(contents Snapshot) error {
+// append adds the changes since the latest save. If it returns false, the file must be replaced.
+func (f *cacheFile) append(contents Snapshot) bool {
+	w := f.written
+	// The path is checked before it is opened, because that would block on a pipe.
+	if w == nil || w.contents.load != contents.load || !w.is(os.Stat(f.path)) {
+		return false
+	}
+	if w.contents == contents {
+		return true
+	}
+	line := encodeChanges(w.contents, contents)
+	if appended := w.size - w.firstLine + int64(len(line)); appended > w.firstLine && appended > leastAppended {
+		return false
+	}
+	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	if !w.is(file.Stat()) || writeDurably(file, line) != nil {
+		return false
+	}
+	w.size, w.contents = w.size+int64(len(line)), contents
+	return true
+}
+
+func (f *cacheFile) replace(contents Snapshot) (*writtenFile, error) {
 	if _, _, err := f.readOwn(); err != nil {
-		return err
+		return nil, err
 	}
 	target := followLinks(f.path)
 	temporary, err := os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	err = json.NewEncoder(temporary).Encode(cacheDocument{cacheFileFormat, &f.prefix, &contents.revision, contents.sorted()})
-	if err == nil {
-		err = temporary.Sync()
+	line := encodeFirstLine(contents, f.prefix)
+	written := &writtenFile{firstLine: int64(len(line)), size: int64(len(line)), contents: contents}
+	if err = writeDurably(temporary, line); err == nil {
+		written.identity, err = temporary.Stat()
 	}
 	if closeErr := temporary.Close(); err == nil {
 		err = closeErr
@@ -149,8 +150,16 @@ func (f *cacheFile) write(contents Snapshot) error {
 	}
 	if err != nil {
 		os.Remove(temporary.Name())
+		return nil, err
 	}
-	return err
+	return written, nil
+}
+
+func writeDurably(file *os.File, line []byte) error {
+	if _, err := file.Write(line); err != nil {
+		return err
+	}
+	return file.Sync()
 }
 
 // followLinks also follows a link whose target is missing, unlike filepath.EvalSymlinks.

@@ -30,9 +30,9 @@ func OnState(report func(cache *Cache, state CacheState)) CacheOption {
 // CacheFile keeps a copy of the contents in a file, so that a program can start during an outage. If the file is
 // valid and the cluster provides no snapshot within 2 s, the cache starts from the file, stale.
 //
-// The file is replaced atomically, with mode 0600: after the first load, at most once a second while changes
-// arrive, and by Close. A corrupt file and a failed write are logged as warnings. If the file is neither empty nor a
-// cache of this prefix, OpenCache fails with the code "bad-file".
+// The file is replaced atomically after the first load, with mode 0600. Changes are appended at most once a second, and
+// by Close, until they outweigh the rest and the file is replaced again. A corrupt file and a failed write are logged
+// as warnings. If the file is neither empty nor a cache of this prefix, OpenCache fails with the code "bad-file".
 func CacheFile(path string) CacheOption { return func(c *cacheConfig) { c.path = absolute(path) } }
 
 // OpenTimeout limits the wait for the first snapshot. The default is 15 s.

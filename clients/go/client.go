@@ -75,6 +75,7 @@ func IgnoreEnvironment() ClientOption {
 type Client struct {
 	members   *members
 	sequencer *sequencer
+	feed      *feed
 	clock     func() time.Duration
 	log       *log.Logger
 	defaults  clientConfig
@@ -111,7 +112,7 @@ func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error)
 	}
 	c := &Client{members: &members{cluster: cluster}, clock: settings.Clock, log: settings.Log, defaults: config,
 		keepAlives: &members{cluster: cluster}, keepAliveSlots: make(chan struct{}, mostKeepAlives), enclosingSessions: enclosing}
-	c.sequencer = &sequencer{client: c}
+	c.sequencer, c.feed = &sequencer{client: c}, newFeed(c)
 	if cluster.files.jwt.path != "" {
 		cluster.signIn = &signIn{client: c, file: &cluster.files.jwt}
 	}

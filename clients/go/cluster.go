@@ -120,8 +120,7 @@ func (c *cluster) exchange(ctx context.Context, to *link, r *request, limit time
 	fingerprint, tag := c.identity()
 	if to.isUnverified() {
 		r.connection.Store(nil)
-		probe := newRequest("GET", "/livez")
-		got, err := to.exchange(ctx, probe, probe.header, shorter(limit, usualSilence))
+		got, err := to.exchange(ctx, newRequest("GET", "/livez"), envelope{}, shorter(limit, usualSilence))
 		if err != nil {
 			return nil, err
 		}
@@ -130,14 +129,11 @@ func (c *cluster) exchange(ctx context.Context, to *link, r *request, limit time
 		}
 		to.isVerified.Store(true)
 	}
-	header := r.header.Clone()
-	if fingerprint != "" {
-		header.Set("If-Cluster", fingerprint)
-	}
+	e := envelope{token: r.token, fingerprint: fingerprint}
 	if c.discovers {
-		header.Set("Known-Endpoints", tag)
+		e.endpointsTag = tag
 	}
-	got, err := to.exchange(ctx, r, header, limit)
+	got, err := to.send(ctx, r, e, limit)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,11 @@ import (
 	"time"
 )
 
-const mostIdleConnections = 1024
+const (
+	mostIdleConnections = 1024
+	// largestReservation limits the memory that a Content-Length reserves before the body has arrived.
+	largestReservation = 16 << 20
+)
 
 // A link has the connections to one endpoint. All requests of a client share it.
 type link struct {
@@ -22,9 +26,13 @@ type link struct {
 	isAdvertised bool
 	dialer       dialer
 	transport    *http.Transport
+	batchers     [lanes]batcher
 	isVerified   atomic.Bool // The advertised endpoint has shown the cluster's fingerprint.
 	failedAt     time.Time   // The cluster's mutex guards this.
 }
+
+// An envelope has the headers that depend on the client rather than on the request. A batch has one for all its parts.
+type envelope struct{ token, fingerprint, endpointsTag string }
 
 // connectLimitKey passes a request's limit for connecting through the transport.
 type connectLimitKey struct{}
@@ -48,56 +56,81 @@ func newLink(to endpoint, files *tlsFiles, isAdvertised bool) *link {
 
 func (l *link) isUnverified() bool { return l.isAdvertised && !l.isVerified.Load() }
 
-// exchange sends a request with these headers, and reads its response. The limit applies to the wait for the
-// response and to each pause within it, so a body is read to its end however slow the network is.
-func (l *link) exchange(ctx context.Context, r *request, header http.Header, limit time.Duration) (*response, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var isLate atomic.Bool
-	watchdog := time.AfterFunc(limit, func() {
-		isLate.Store(true)
-		cancel()
+// send is exchange, except that requests of one lane that are ready at the same time share a batch.
+func (l *link) send(ctx context.Context, r *request, e envelope, limit time.Duration) (*response, error) {
+	if r.lane == noLane {
+		return l.exchange(ctx, r, e, limit)
+	}
+	return l.batchers[r.lane].send(ctx, l, r, e, limit)
+}
+
+// exchange sends a request, and reads its response. The limit applies to the wait for the response and to each pause
+// within it, so a body is read to its end however slow the network is.
+func (l *link) exchange(ctx context.Context, r *request, e envelope, limit time.Duration) (*response, error) {
+	got, err := l.open(ctx, r, e, limit, nil)
+	if err != nil || r.isStream && got.status == 200 {
+		return got, err
+	}
+	began := got.stream.began
+	if err := got.readBody(); err != nil {
+		return nil, err
+	}
+	r.took = time.Since(began)
+	return got, nil
+}
+
+// open returns a response whose body is still to be read from its stream. onConnection may be nil.
+func (l *link) open(ctx context.Context, r *request, e envelope, limit time.Duration, onConnection func(*connection)) (*response, error) {
+	b := &openBody{limit: limit}
+	ctx, b.cancel = context.WithCancel(ctx)
+	b.watchdog = time.AfterFunc(limit, func() {
+		b.isLate.Store(true)
+		b.cancel()
 	})
-	defer watchdog.Stop()
 	if r.interrupt != nil {
-		go cancelOn(ctx, r.interrupt, cancel)
+		go cancelOn(ctx, r.interrupt, b.cancel)
 	}
 
-	var began time.Time
 	r.connection.Store(nil)
 	traced := httptrace.WithClientTrace(context.WithValue(ctx, connectLimitKey{}, longer(usualSilence, r.silence)),
 		// The transport may repeat a request on another connection. Each one counts as a possible execution.
 		&httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
-			c := got.Conn.(*connection)
-			r.connection.Store(c)
-			r.identity.certificate, began = c.certificate, time.Now()
+			b.connection, b.began = got.Conn.(*connection), time.Now()
+			r.connection.Store(b.connection)
+			r.identity.certificate = b.connection.certificate
 			r.timesSent++
+			if onConnection != nil {
+				onConnection(b.connection)
+			}
 		}})
-	received, err := l.transport.RoundTrip(l.httpRequest(r, header).WithContext(traced))
-	var body []byte
-	if err == nil {
-		defer received.Body.Close()
-		if r.silence != 0 {
-			limit = r.silence
-		}
-		body, err = io.ReadAll(idleTimeoutReader{received.Body, watchdog, limit})
+	received, err := l.transport.RoundTrip(l.httpRequest(r, e).WithContext(traced))
+	if err != nil {
+		b.close()
+		return nil, b.causeOf(err)
 	}
-	switch {
-	case err == nil:
-		r.took = time.Since(began)
-		return &response{received.StatusCode, received.Header, body}, nil
-	case isLate.Load():
-		return nil, os.ErrDeadlineExceeded
-	case errors.Is(err, context.Canceled):
-		return nil, net.ErrClosed
+	if b.body, b.length = received.Body, received.ContentLength; r.silence != 0 {
+		b.limit = r.silence
 	}
-	return nil, r.connection.Load().causeOf(err)
+	return &response{status: received.StatusCode, header: received.Header, stream: b}, nil
 }
 
-func (l *link) httpRequest(r *request, header http.Header) *http.Request {
+func (l *link) httpRequest(r *request, e envelope) *http.Request {
 	host := l.address
 	if l.scheme == "unix" {
 		host = l.host
+	}
+	header := http.Header{"User-Agent": {"gavel-go"}}
+	for _, each := range r.header {
+		header[each.name] = []string{each.value}
+	}
+	if e.token != "" {
+		header.Set("Authorization", "Bearer "+e.token)
+	}
+	if e.fingerprint != "" {
+		header.Set("If-Cluster", e.fingerprint)
+	}
+	if e.endpointsTag != "" {
+		header.Set("Known-Endpoints", e.endpointsTag)
 	}
 	// The dialer adds TLS. Opaque leaves the target unchanged, so the member validates a name such as a/../b.
 	sent := &http.Request{Method: r.method, URL: &url.URL{Scheme: "http", Host: host, Opaque: r.target}, Header: header}
@@ -115,16 +148,70 @@ func cancelOn(ctx context.Context, interrupt <-chan struct{}, cancel context.Can
 	}
 }
 
-// An idleTimeoutReader restarts the watchdog before each read.
-type idleTimeoutReader struct {
-	body     io.Reader
-	watchdog *time.Timer
-	limit    time.Duration
+// An openBody is the body of a response that is being received. A read fails after a pause that exceeds the limit.
+type openBody struct {
+	body       io.ReadCloser
+	length     int64 // This is -1 if it is not known.
+	limit      time.Duration
+	connection *connection
+	began      time.Time // The request was not sent before this time.
+	cancel     context.CancelFunc
+	watchdog   *time.Timer
+	isLate     atomic.Bool
 }
 
-func (p idleTimeoutReader) Read(into []byte) (int, error) {
-	p.watchdog.Reset(p.limit)
-	return p.body.Read(into)
+func (b *openBody) Read(into []byte) (int, error) {
+	b.watchdog.Reset(b.limit)
+	count, err := b.body.Read(into)
+	if err != nil && err != io.EOF {
+		err = b.causeOf(err)
+	}
+	return count, err
+}
+
+func (b *openBody) close() {
+	if b.body != nil {
+		b.body.Close()
+	}
+	b.watchdog.Stop()
+	b.cancel()
+}
+
+func (b *openBody) causeOf(err error) error {
+	switch {
+	case b.isLate.Load():
+		return os.ErrDeadlineExceeded
+	case errors.Is(err, context.Canceled):
+		return net.ErrClosed
+	}
+	return b.connection.causeOf(err)
+}
+
+// readBody replaces the stream with all its bytes.
+func (a *response) readBody() (err error) {
+	b := a.stream
+	defer b.close()
+	a.stream = nil
+	a.body, err = readAll(b, b.length)
+	return err
+}
+
+// readAll reads length bytes, or up to the end if the length is negative.
+func readAll(from io.Reader, length int64) ([]byte, error) {
+	if 0 <= length && length <= largestReservation {
+		body := make([]byte, length)
+		_, err := io.ReadFull(from, body)
+		return body, err
+	}
+	if length > 0 {
+		from = io.LimitReader(from, length)
+	}
+	var body bytes.Buffer
+	count, err := body.ReadFrom(from)
+	if err == nil && count < length {
+		err = io.ErrUnexpectedEOF
+	}
+	return body.Bytes(), err
 }
 
 // A connection records what the transport does not report.

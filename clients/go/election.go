@@ -65,21 +65,22 @@ func (c *Client) Leader(ctx context.Context, name string) (Entry, error) { retur
 // stops after an error, including the cancellation of ctx.
 func (c *Client) Observe(ctx context.Context, name string, options ...WatchOption) func(yield func(*Entry, error) bool) {
 	return func(yield func(*Entry, error) bool) {
-		f := c.newFeed("key", name, c.newContact(name, options).record)
-		if err := observe(ctx, f, name, yield); err != nil {
+		p := c.newPoller(filter{name: name, isKey: true}, c.newContact(name, options).record)
+		if err := observe(ctx, p, name, yield); err != nil {
 			yield(nil, err)
 		}
 	}
 }
 
-func observe(ctx context.Context, f *feed, name string, yield func(*Entry, error) bool) error {
-	err := f.reach(ctx)
+func observe(ctx context.Context, p *poller, name string, yield func(*Entry, error) bool) error {
+	defer p.close()
+	err := p.reach(ctx)
 	// The revision of the last leader is 0 for none. It keeps a reload from repeating that leader.
 	for position, last := "", int64(-1); err == nil; {
-		var next batch
+		var next delivery
 		if position == "" {
-			next, err = readLeader(ctx, f, name)
-		} else if next, err = f.poll(ctx, position, pollWait); isHistoryGone(err) {
+			next, err = readLeader(ctx, p, name)
+		} else if next, err = p.next(ctx, position, pollWait); isHistoryGone(err) {
 			err = nil
 		}
 		position = next.position
@@ -97,19 +98,19 @@ func observe(ctx context.Context, f *feed, name string, yield func(*Entry, error
 	return err
 }
 
-func readLeader(ctx context.Context, f *feed, name string) (batch, error) {
-	now, err := f.poll(ctx, "", 0)
+func readLeader(ctx context.Context, p *poller, name string) (delivery, error) {
+	now, err := p.poll(ctx, "", 0)
 	if err != nil {
-		return batch{}, err
+		return delivery{}, err
 	}
 	change := Change{Key: name}
-	got, err := f.get(ctx, "/v1/config/"+quote(name))
+	got, err := p.get(ctx, "/v1/config/"+quote(name))
 	if err == nil {
 		change.Entry = &Entry{}
 		*change.Entry, err = entryOf(name, got)
 	}
 	if err != nil && !errors.Is(err, ErrNotFound) {
-		return batch{}, err
+		return delivery{}, err
 	}
-	return batch{updates: []Update{{Changes: []Change{change}}}, position: positionAt(got.revision(), now.position)}, nil
+	return delivery{updates: []Update{{Changes: []Change{change}}}, position: positionAt(got.revision(), now.position)}, nil
 }

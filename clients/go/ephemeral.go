@@ -22,7 +22,7 @@ func (k keyState) isOrdinary() bool { return k.Revision != 0 && k.Session == "" 
 func (c *Client) putEphemeral(ctx context.Context, key string, value []byte, w writeConfig, shouldPut func(keyState) bool) (int64, error) {
 	for {
 		var found keyState
-		err := c.members.callJSON(ctx, newRequest("GET", "/v1/config/"+quote(key)+"?meta=true"), usualPatience, usualAttempt, &found)
+		err := c.members.callJSON(ctx, newBatchable(callLane, "GET", "/v1/config/"+quote(key)+"?meta=true"), usualPatience, usualAttempt, &found)
 		found.isHidden = asError(err).Status == 403
 		switch {
 		case err != nil && !found.isHidden && !errors.Is(err, ErrNotFound):

@@ -53,9 +53,20 @@ func badArgument(format string, values ...any) error {
 
 // asError returns an empty Error for nil and for other types of error, so its fields can always be read.
 func asError(err error) *Error {
-	parts := &Error{}
-	errors.As(err, &parts)
-	return parts
+	if found := findError(err); found != nil {
+		return found
+	}
+	return &Error{}
+}
+
+// findError is separate so that asError is inlined, and a call that succeeds allocates no Error.
+func findError(err error) *Error {
+	if err == nil {
+		return nil
+	}
+	var found *Error
+	errors.As(err, &found)
+	return found
 }
 
 // A failureRank orders the failures of attempts by how much they tell the user.

@@ -2,206 +2,205 @@ package gavel
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"strconv"
-	"strings"
+	"sync"
 	"time"
+	"unicode/utf8"
 )
 
 const (
-	pollWait = 1500 * time.Millisecond
-	// A member that sends nothing for this long, beyond the wait of a poll, is left for the next one.
-	usualSilence   = 2 * time.Second
-	longestSilence = 16 * time.Second
+	// streamInterval lets many subscribers that join together cause few streams.
+	streamInterval = 50 * time.Millisecond
+	// While streams fail, subscribers poll for a time between these two.
+	firstFeedPause   = time.Second
+	longestFeedPause = time.Minute
+	// mostUnwantedBytes limits the changes that a stream may bring for subscribers that have left.
+	mostUnwantedBytes = 1 << 20
 )
 
-// A feed reads the snapshots and changes for one watch, observer or cache, and retries through outages. It is
-// used by one goroutine.
+// A feed serves all caches, watches, observers and registrations of a client with one stream at a time. It reports no
+// errors: if it cannot serve its subscribers, it ends their subscriptions, and their own polls find the cause.
 type feed struct {
-	client  *Client
-	members *members
-	filter  string // This is the query parameter that selects the keys.
-	// isForCache makes partial responses an error, and reports rejected credentials at once.
-	isForCache bool
-	// onAttempt gets nil after a success. After a transient failure it gets the best error so far, and how long
-	// the request has been retried.
-	onAttempt func(err error, retriedFor time.Duration)
+	client *Client
 
-	silence time.Duration
+	mutex   sync.Mutex
+	index   subscriptionIndex
+	waiting map[*subscription]bool // These are woken when the revision advances.
+	history string                 // All subscribers are in this cluster history.
+	stop    context.CancelFunc     // This is nil without subscribers.
+	stream  *stream
+	// alarm sets isLate when the latest confirmation gets old. It stands in for the timers of all idle caches.
+	alarm  *time.Timer
+	isLate bool
+
+	pause    time.Duration
+	failedAt time.Time
 }
 
-// A batch is the result of one poll.
-type batch struct {
-	updates  []Update
-	position string
-	sent     stamp
-	// isCurrent means that the position covers every write that was completed before the poll was sent.
-	isCurrent bool
+func newFeed(c *Client) *feed {
+	return &feed{client: c, index: newSubscriptionIndex(), waiting: map[*subscription]bool{}}
 }
 
-func (c *Client) newFeed(parameter, name string, onAttempt func(error, time.Duration)) *feed {
-	return &feed{client: c, members: c.members.clone(), filter: parameter + "=" + quote(name), onAttempt: onAttempt,
-		silence: usualSilence}
+// subscribe continues after a poll that was current. It returns nil if the subscriber must go on polling.
+func (f *feed) subscribe(p *poller, polled delivery) *subscription {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	history := historyOf(polled.position)
+	// JSON would turn invalid UTF-8 into another name.
+	if time.Since(f.failedAt) < f.pause || f.stop != nil && history != f.history || !utf8.ValidString(p.filter.name) {
+		return nil
+	}
+	s := &subscription{feed: f, filter: p.filter, wake: make(chan struct{}, 1), isBusy: true}
+	s.pending.progress = progress{revisionOf(polled.position), polled.sent}
+	f.index.add(s)
+	switch st, at := f.stream, (route{p.members.clone(), p.silence}); {
+	case f.stop == nil:
+		var running context.Context
+		running, f.stop = context.WithCancel(context.Background())
+		f.history = history
+		go f.run(running, at)
+	case st == nil:
+	case st.revision <= s.pending.revision && st.filters.covers(s.filter):
+		s.stream = st
+	default:
+		st.requestSuccessor(at)
+	}
+	return s
 }
 
-// reach has a time limit, so that a wrong address does not look like an idle watch. It needs no quorum.
-func (f *feed) reach(ctx context.Context) error {
-	return f.retry(ctx, usualPatience, func() error {
-		_, err := f.attempt(ctx, "/v1/watch?"+f.filter+"&wait=0ms", 0)
-		return err
+// run opens one stream after the other, until the last subscription has ended.
+func (f *feed) run(ctx context.Context, at route) {
+	for st := f.newStream(ctx, at); st != nil; st = f.newStream(ctx, at) {
+		at = f.finish(st, st.follow())
+		pause(ctx, streamInterval-time.Since(st.created), nil)
+	}
+}
+
+// newStream returns a stream for all subscriptions, or nil if the feed has stopped.
+func (f *feed) newStream(ctx context.Context, at route) *stream {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	if ctx.Err() != nil {
+		return nil
+	}
+	st := &stream{feed: f, route: at, tried: at.members, filters: filterSet{}, created: time.Now()}
+	st.ctx, st.cancel = context.WithCancel(ctx)
+	f.index.forEach(func(s *subscription) {
+		if s.moveTo(st); len(st.filters) == 0 || s.pending.revision < st.revision {
+			st.revision = s.pending.revision
+		}
+		st.filters[s.filter] = true
+	})
+	st.since, f.stream = positionAt(st.revision, "."+f.history), st
+	return st
+}
+
+// finish handles the end of a stream, and returns the route of the next one.
+func (f *feed) finish(st *stream, cause error) route {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	wasReplaced := st.ctx.Err() != nil
+	st.cancel()
+	switch {
+	case f.stream != st:
+	case !st.isConfirmed || cause == errInterrupted:
+		if !st.isConfirmed {
+			f.failedAt, f.pause = time.Now(), shorter(longer(2*f.pause, firstFeedPause), longestFeedPause)
+		}
+		f.index.forEach(func(s *subscription) { f.remove(s, st.tried) })
+	case wasReplaced:
+		return *st.successor
+	case asError(cause).isSilence():
+		f.index.forEach(func(s *subscription) { s.pending.outage = cause })
+		f.setLate(true)
+	case cause == errLate:
+		f.setLate(true)
+	}
+	return st.route
+}
+
+// publish hands over the events of whole revisions, and advances the stream. A confirmation may be the zero time.
+func (f *feed) publish(st *stream, events []event, reached progress) {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	for _, e := range events {
+		if f.stream == st {
+			f.dispatch(st, e)
+		}
+	}
+	if f.stream != st {
+		return
+	}
+	if reached.revision > st.revision {
+		for s := range f.waiting {
+			delete(f.waiting, s)
+			signal(s.wake)
+		}
+	}
+	if st.include(reached); !reached.confirmed.awake.IsZero() {
+		f.recordConfirmation(st)
+	}
+}
+
+// The caller of the following methods must hold the mutex.
+
+func (f *feed) dispatch(st *stream, e event) {
+	st.matches = f.index.appendMatches(st.matches[:0], e.Key)
+	if len(st.matches) == 0 {
+		if st.unwantedBytes += e.size(); st.unwantedBytes > mostUnwantedBytes {
+			st.requestSuccessor(st.route)
+		}
+	}
+	e.isShared = len(st.matches) > 1
+	for _, s := range st.matches {
+		switch {
+		case s.stream != st || e.Revision <= s.pending.revision:
+		case s.hasRoomFor(e):
+			s.enqueue(e)
+		default:
+			f.remove(s, st.tried)
+		}
+	}
+}
+
+func (f *feed) recordConfirmation(st *stream) {
+	if !st.isConfirmed {
+		st.isConfirmed, f.pause = true, 0
+		st.scheduleReplacement()
+	}
+	if f.isLate {
+		f.setLate(false)
+	}
+	left := oldestConfirmation - f.client.since(st.confirmed)
+	if f.alarm != nil {
+		f.alarm.Reset(left)
+		return
+	}
+	f.alarm = time.AfterFunc(left, func() {
+		f.mutex.Lock()
+		defer f.mutex.Unlock()
+		f.setLate(f.stop != nil)
 	})
 }
 
-// poll returns the changes after a position. Without a position, it returns only the current one.
-func (f *feed) poll(ctx context.Context, since string, wait time.Duration) (result batch, err error) {
-	err = f.retry(ctx, forever, func() (err error) {
-		result, err = f.pollOnce(ctx, since, wait)
-		wait = 0 // After a failure, an immediate response shows that contact is restored.
-		return err
-	})
-	return result, err
+func (f *feed) setLate(isLate bool) {
+	f.isLate = isLate
+	f.index.forEach(func(s *subscription) { signal(s.wake) })
 }
 
-func (f *feed) pollOnce(ctx context.Context, since string, wait time.Duration) (batch, error) {
-	target := "/v1/watch?" + f.filter + "&values=base64&wait=" + milliseconds(wait)
-	if since != "" {
-		target += "&since=" + quote(since)
+// remove ends a subscription. Its subscriber still gets what has been queued.
+func (f *feed) remove(s *subscription, fallback *members) {
+	if s.fallback != nil {
+		return
 	}
-	sent := f.client.now()
-	got, err := f.attempt(ctx, target+"&consistency=linearizable", wait)
-	var polled pollResponse
-	if err == nil {
-		err = got.decode(&polled)
-	}
-	if err != nil {
-		return batch{}, err
-	}
-	return batch{polled.updates(), polled.Position, sent, !polled.More}, nil
-}
-
-// snapshot returns all pages of a prefix as updates. It fetches them at once, because the cluster keeps their
-// revision only for a limited time.
-func (f *feed) snapshot(ctx context.Context, prefix string) (batch, error) {
-	for rest := firstPause; ; rest = shorter(2*rest, longestPause) {
-		result, err := f.poll(ctx, "", 0)
-		if err != nil {
-			return batch{}, err
-		}
-		result.updates = nil
-		fetch := func(target string) (*response, error) { return f.get(ctx, target) }
-		err = forEachPage(prefix, fetch, func(p page) bool {
-			update := Update{Revision: p.Revision}
-			for i := range p.Items {
-				update.Changes = append(update.Changes, Change{p.Items[i].Key, &p.Items[i]})
-			}
-			if p.NextCursor == "" {
-				result.position = positionAt(p.Revision, result.position)
-				update.Position = result.position
-			}
-			result.updates = append(result.updates, update)
-			return true
-		})
-		if !isHistoryGone(err) {
-			return result, err
-		}
-		if err := pause(ctx, rest, nil); err != nil {
-			return batch{}, err
+	s.moveTo(nil)
+	s.fallback = fallback
+	signal(s.wake)
+	delete(f.waiting, s)
+	if f.index.remove(s); f.index.isEmpty() {
+		f.stop()
+		f.stop, f.stream, f.isLate = nil, nil, false
+		if f.alarm != nil {
+			f.alarm.Stop()
 		}
 	}
 }
-
-// get returns the response even if it is a member's error.
-func (f *feed) get(ctx context.Context, target string) (got *response, err error) {
-	err = f.retry(ctx, forever, func() (err error) {
-		got, err = f.attempt(ctx, target, 0)
-		return err
-	})
-	return got, err
-}
-
-func (f *feed) attempt(ctx context.Context, target string, wait time.Duration) (*response, error) {
-	r := newRequest("GET", target)
-	r.silence, r.failsFast = f.silence, f.isForCache
-	began := time.Now()
-	got, err := f.members.attempt(ctx, r, wait+f.silence)
-	if err != nil {
-		return got, err
-	}
-	// A limit that was raised for a slow link shrinks again when responses are fast.
-	if delay := time.Since(began) - wait; delay >= 0 {
-		f.silence = longer(usualSilence, shorter(f.silence, 2*delay))
-	}
-	if f.isForCache && got.header.Get("Gavel-Partial") != "" {
-		return nil, failure(nil, "partial-rights", "the caller may read only a part of the cached prefix")
-	}
-	return got, nil
-}
-
-func (f *feed) retry(ctx context.Context, patience time.Duration, attempt func() error) error {
-	var best error
-	began := time.Now()
-	for rest := firstPause; ; rest = shorter(2*rest, longestPause) {
-		wereAllSilent := true
-		for range f.members.all() {
-			err := attempt()
-			if !errors.Is(err, ErrUnavailable) {
-				if err == nil {
-					f.onAttempt(nil, 0)
-				}
-				return err
-			}
-			best, wereAllSilent = moreInformative(best, err), wereAllSilent && asError(err).isSilence()
-			f.onAttempt(best, time.Since(began))
-			if time.Since(began) >= patience {
-				return best
-			}
-		}
-		if wereAllSilent {
-			f.silence = shorter(2*f.silence, longestSilence)
-		}
-		if err := pause(ctx, rest, nil); err != nil {
-			return err
-		}
-	}
-}
-
-type pollResponse struct {
-	Position string
-	More     bool
-	Events   []struct {
-		Entry
-		Event string
-	}
-}
-
-// updates groups the events by revision.
-func (p pollResponse) updates() (updates []Update) {
-	for i := range p.Events {
-		event := &p.Events[i]
-		if i == 0 || p.Events[i-1].Revision != event.Revision {
-			updates = append(updates, Update{Revision: event.Revision, Position: positionAt(event.Revision, p.Position)})
-		}
-		change := Change{Key: event.Key}
-		if event.Event == "put" {
-			change.Entry = &event.Entry
-		}
-		last := &updates[len(updates)-1]
-		last.Changes = append(last.Changes, change)
-	}
-	return updates
-}
-
-// positionAt returns the position of a revision in the same cluster history as another position.
-func positionAt(revision int64, other string) string {
-	_, history, _ := strings.Cut(other, ".")
-	return fmt.Sprintf("%d.%s", revision, history)
-}
-
-func revisionOf(position string) int64 {
-	digits, _, _ := strings.Cut(position, ".")
-	revision, _ := strconv.ParseInt(digits, 10, 64)
-	return revision
-}
-
-func isHistoryGone(err error) bool { return asError(err).Status == 410 }

@@ -19,6 +19,13 @@ type Entry struct {
 	Version     int64  `json:"version"`
 }
 
+func (e Entry) clone() *Entry {
+	e.Value = cloneBytes(e.Value)
+	return &e
+}
+
+func cloneBytes(value []byte) []byte { return append(value[:0:0], value...) }
+
 // A WriteOption modifies Put, Delete or Transact. An option that does not apply to the call is an error.
 type WriteOption func(*writeConfig)
 
@@ -52,7 +59,8 @@ func Ephemeral(s *Session) WriteOption {
 // application/json under a schema and application/octet-stream otherwise.
 func ContentType(name string) WriteOption { return func(w *writeConfig) { w.contentType = name } }
 
-// Recursive makes a delete also remove all keys below the key.
+// Recursive makes a delete also remove all keys below the key. Delete removes up to 10,000 keys at one revision, and
+// from format level 9 any larger number in several revisions.
 func Recursive() WriteOption { return func(w *writeConfig) { w.recursive = true } }
 
 // Author records who made a write in the key's history. The cluster does not verify it.
@@ -69,7 +77,11 @@ func checkNote(what, text string) error {
 	return nil
 }
 
-func newWriteConfig(options []WriteOption) (w writeConfig) {
+func newWriteConfig(options []WriteOption) writeConfig {
+	if len(options) == 0 {
+		return writeConfig{} // This avoids the allocation that the options need.
+	}
+	var w writeConfig
 	for _, option := range options {
 		option(&w)
 	}
@@ -80,7 +92,7 @@ func newWriteConfig(options []WriteOption) (w writeConfig) {
 func (c *Client) Get(ctx context.Context, key string) (Entry, error) { return c.get(ctx, key, "") }
 
 func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
-	got, err := c.members.call(ctx, newRequest("GET", "/v1/config/"+quote(key)+query), usualPatience, usualAttempt)
+	got, err := c.members.call(ctx, newBatchable(callLane, "GET", "/v1/config/"+quote(key)+query), usualPatience, usualAttempt)
 	if err != nil {
 		return Entry{}, err
 	}
@@ -119,7 +131,7 @@ func (c *Client) put(ctx context.Context, key string, value []byte, w writeConfi
 	if err := checkNote("content type", w.contentType); err != nil {
 		return 0, err
 	}
-	r := newRequest("PUT", "/v1/config/"+quote(key))
+	r := newBatchable(callLane, "PUT", "/v1/config/"+quote(key))
 	if w.session != nil {
 		r.target += "?session=" + w.session.id
 	}
@@ -127,81 +139,42 @@ func (c *Client) put(ctx context.Context, key string, value []byte, w writeConfi
 	if w.contentType != "" {
 		r.header.Set("Content-Type", w.contentType)
 	}
-	var done struct{ Revision int64 }
-	err := c.write(ctx, r, w, &done)
-	return done.Revision, err
+	got, err := c.write(ctx, r, w)
+	if err != nil {
+		return 0, err
+	}
+	return decodeRevision(got.body)
 }
 
 // Delete removes a key and reports whether it existed.
 func (c *Client) Delete(ctx context.Context, key string, options ...WriteOption) (bool, error) {
-	w, r := newWriteConfig(options), newRequest("DELETE", "/v1/config/"+quote(key))
+	w, r := newWriteConfig(options), newBatchable(callLane, "DELETE", "/v1/config/"+quote(key))
 	if w.session != nil || w.contentType != "" {
 		return false, badArgument("Delete does not accept Ephemeral or ContentType")
 	}
 	if w.recursive {
 		r.target += "?recursive=true"
+		r.lane = noLane // A large tree takes seconds.
 	}
-	err := c.write(ctx, r, w, &struct{}{})
+	_, err := c.write(ctx, r, w)
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-// Entries iterates over the keys with a prefix, at a single revision. The iteration stops after an error.
-func (c *Client) Entries(ctx context.Context, prefix string) func(yield func(Entry, error) bool) {
-	return func(yield func(Entry, error) bool) {
-		fetch := func(target string) (*response, error) {
-			return c.members.call(ctx, newRequest("GET", target), usualPatience, usualAttempt)
-		}
-		err := forEachPage(prefix, fetch, func(p page) bool {
-			for _, entry := range p.Items {
-				if !yield(entry, nil) {
-					return false
-				}
-			}
-			return true
-		})
-		if err != nil {
-			yield(Entry{}, err)
-		}
-	}
-}
-
-type page struct {
-	Revision   int64
-	Items      []Entry
-	NextCursor string `json:"next_cursor"`
-}
-
-func forEachPage(prefix string, fetch func(target string) (*response, error), take func(page) bool) error {
-	first := "/v1/config?prefix=" + quote(prefix) + "&values=base64&limit=500"
-	for target := first; ; {
-		var p page
-		got, err := fetch(target)
-		if err == nil {
-			err = got.decode(&p)
-		}
-		if err != nil {
-			return err
-		}
-		if !take(p) || p.NextCursor == "" {
-			return nil
-		}
-		target = first + "&cursor=" + quote(p.NextCursor)
-	}
-}
-
-func (c *Client) write(ctx context.Context, r *request, w writeConfig, into any) error {
+func (c *Client) write(ctx context.Context, r *request, w writeConfig) (*response, error) {
 	if w.hasNil {
-		return badArgument("Guard and Ephemeral require a non-nil argument")
+		return nil, badArgument("Guard and Ephemeral require a non-nil argument")
 	}
-	for name, text := range map[string]string{"author": either(w.author, c.defaults.author), "reason": w.reason} {
-		if err := checkNote(name, text); err != nil {
-			return err
+	for _, note := range [...]struct{ what, header, text string }{
+		{"author", "Gavel-Author", either(w.author, c.defaults.author)}, {"reason", "Gavel-Reason", w.reason},
+	} {
+		if err := checkNote(note.what, note.text); err != nil {
+			return nil, err
 		}
-		if text != "" {
-			r.header.Set("Gavel-"+name, text)
+		if note.text != "" {
+			r.header.Set(note.header, note.text)
 		}
 	}
 	if w.ifRevision != nil && *w.ifRevision == 0 {
@@ -211,7 +184,7 @@ func (c *Client) write(ctx context.Context, r *request, w writeConfig, into any)
 	}
 	if w.guard != nil {
 		if err := w.guard.Check(); err != nil {
-			return err
+			return nil, err
 		}
 		r.header.Set("Gavel-Lock", w.guard.Guard())
 		if count := len(w.guard.names); count > 1 {
@@ -219,11 +192,8 @@ func (c *Client) write(ctx context.Context, r *request, w writeConfig, into any)
 		}
 	}
 	got, err := c.sequencer.write(ctx, r, usualPatience, usualAttempt, nil)
-	if err == nil {
-		return got.decode(into)
-	}
 	if w.guard != nil && errors.Is(err, ErrLost) {
 		w.guard.markRevoked(strings.Join(w.guard.names, " or ")) // Check must fail once the caller knows of the loss.
 	}
-	return err
+	return got, err
 }

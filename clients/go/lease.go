@@ -13,6 +13,9 @@ const mostKeepAlives = 128
 // longestKeepAliveInterval lets a session learn the new addresses from a member that is being removed.
 const longestKeepAliveInterval = 5 * time.Second
 
+// keepAliveTicks divides the interval between two keep-alives.
+const keepAliveTicks = 20
+
 // The following ages of the lease are measured from when the last confirmed keep-alive was sent.
 func (s *Session) dueAt() time.Duration      { return shorter(s.ttl/3, longestKeepAliveInterval) }
 func (s *Session) jeopardyAt() time.Duration { return s.ttl / 2 }
@@ -54,9 +57,11 @@ func (s *Session) checkExpiry() (age time.Duration) {
 // keepAlive continues after a loss, so that no other client gets the lock while the work still runs.
 func (s *Session) keepAlive(ctx context.Context) {
 	for ctx.Err() == nil && !s.isOver() {
-		if left := s.timeUntil(s.dueAt()); left > 0 {
+		// A keep-alive is sent at the last tick before it is due, so that those of many sessions share a batch.
+		tick := longer(s.dueAt()/keepAliveTicks, time.Millisecond)
+		if left := floorToTick(s.timeUntil(s.dueAt()), tick); left > 0 {
 			// A timer does not advance while the machine is suspended.
-			pause(ctx, shorter(left, time.Second), nil)
+			pause(ctx, shorter(left, floorToTick(time.Second, time.Second)), nil)
 		} else if s.sendKeepAlive(ctx) != nil {
 			pause(ctx, shorter(s.ttl/60, time.Second/2), nil)
 		}
@@ -73,7 +78,7 @@ func (s *Session) sendKeepAlive(ctx context.Context) error {
 		return ctx.Err()
 	}
 	members, result := s.client.keepAlives, make(chan error, 1)
-	at, r := members.visit(), newRequest("POST", "/v1/sessions/"+s.id+"/keepalive")
+	at, r := members.visit(), newBatchable(keepAliveLane, "POST", "/v1/sessions/"+s.id+"/keepalive")
 	s.start(func() { result <- s.renew(ctx, r) })
 	slow := time.NewTimer(s.keepAliveStagger())
 	defer slow.Stop()
@@ -160,7 +165,7 @@ func (s *Session) watch(ctx context.Context) {
 		}
 		s.mutex.Unlock()
 		wasInJeopardy = age >= s.jeopardyAt()
-		rest := time.Second
+		rest := floorToTick(time.Second, time.Second)
 		for _, mark := range []time.Duration{s.jeopardyAt(), s.lostAt()} {
 			if mark > age {
 				rest = shorter(rest, mark-age)

@@ -97,7 +97,7 @@ func (m *members) send(ctx context.Context, r *request, limit time.Duration) (*r
 		return nil, err
 	}
 	if r.identity.token = token; token != "" {
-		r.header.Set("Authorization", "Bearer "+token)
+		r.token = token
 	}
 	at := m.visit()
 	got, err := m.exchange(ctx, at.link, r, limit)

@@ -34,14 +34,14 @@ func TestAnExpiredContextNamesAMisconfiguration(t *testing.T) {
 	}
 }
 
-func TestAFeedRaisesItsLimitOfSilenceForASlowLink(t *testing.T) {
+func TestAPollerRaisesItsLimitOfSilenceForASlowLink(t *testing.T) {
 	m := newMock(t)
 	m.on("GET /slow", func(http.ResponseWriter, *http.Request) { time.Sleep(150 * time.Millisecond) })
-	f := m.newFeed("prefix", "", func(error, time.Duration) {})
-	f.silence = 50 * time.Millisecond
+	p := m.newPoller(filter{name: ""}, func(error, time.Duration) {})
+	p.silence = 50 * time.Millisecond
 	ctx, cancel := context.WithTimeout(background, 10*time.Second)
 	defer cancel()
-	if _, err := f.get(ctx, "/slow"); err != nil {
+	if _, err := p.get(ctx, "/slow"); err != nil {
 		t.Fatal(err)
 	}
 }

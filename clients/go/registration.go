@@ -114,9 +114,9 @@ func (r *Registration) Close() {
 
 // follow wakes the registration at each change of its key.
 func (r *Registration) follow(ctx context.Context) {
-	f := r.client.newFeed("key", r.key, func(error, time.Duration) {})
+	p := r.client.newPoller(filter{name: r.key, isKey: true}, func(error, time.Duration) {})
 	for {
-		err := observe(ctx, f, r.key, func(*Entry, error) bool {
+		err := observe(ctx, p, r.key, func(*Entry, error) bool {
 			signal(r.wake)
 			return true
 		})

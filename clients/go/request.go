@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -19,7 +18,9 @@ type object = map[string]any
 type request struct {
 	method, target string
 	body           []byte
-	header         http.Header
+	header         fields
+	token          string // This is the access token, if any.
+	lane           lane
 	interrupt      <-chan struct{} // This aborts the current attempt, as a broken connection would.
 	timesSent      int
 	rejections     int           // This many attempts certainly were not executed.
@@ -28,6 +29,7 @@ type request struct {
 	identity       identity      // The latest attempt presented this.
 	silence        time.Duration // If set, this limits connecting, and each pause within the response.
 	isQueued       bool          // The response comes only when a lock is granted.
+	isStream       bool          // The body of a 200 response is left open.
 	failsFast      bool          // A 401 does not wait for renewed credentials, because the caller retries anyway.
 
 	connection atomic.Pointer[connection] // The latest attempt got this, if any.
@@ -35,12 +37,42 @@ type request struct {
 
 type response struct {
 	status int
-	header http.Header
+	header interface{ Get(name string) string }
 	body   []byte
+	stream *openBody // This replaces the body of a stream.
+	// isOfBatch marks the failure of a whole batch, which does not say what became of the request.
+	isOfBatch bool
 }
 
-func newRequest(method, target string) *request {
-	return &request{method: method, target: target, header: http.Header{"User-Agent": {"gavel-go"}}}
+type field struct{ name, value string }
+
+// fields are the headers of a message. A few of them are much cheaper in a list than in an http.Header.
+type fields []field
+
+func (f fields) Get(name string) string {
+	for _, each := range f {
+		if len(each.name) == len(name) && (each.name == name || strings.EqualFold(each.name, name)) {
+			return each.value
+		}
+	}
+	return ""
+}
+
+func (f *fields) Set(name, value string) {
+	for i := range *f {
+		if (*f)[i].name == name {
+			(*f)[i].value = value
+			return
+		}
+	}
+	*f = append(*f, field{name, value})
+}
+
+func newRequest(method, target string) *request { return &request{method: method, target: target} }
+
+// newBatchable returns a request that never waits, and may therefore share a batch with others of its lane.
+func newBatchable(l lane, method, target string) *request {
+	return &request{method: method, target: target, lane: l}
 }
 
 func withJSON(method, target string, document object) (*request, error) {
@@ -65,14 +97,19 @@ func (r *request) explain(err error) error {
 var unescaping = strings.NewReplacer("+", "%20", "%2F", "/")
 
 // quote escapes a name for a path, a query or the Gavel-Lock header.
-func quote(name string) string { return unescaping.Replace(url.QueryEscape(name)) }
-
-// checkNames validates names that are sent in JSON, whose encoder would turn invalid UTF-8 into another name.
-func checkNames(names ...any) error {
-	for _, each := range names {
-		if name, _ := each.(string); !utf8.ValidString(name) {
-			return failure(nil, "bad-name", "%q is not valid UTF-8", name)
+func quote(name string) string {
+	for i := 0; i < len(name); i++ {
+		if c := name[i]; !('a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '-' <= c && c <= '9' || c == '_') {
+			return unescaping.Replace(url.QueryEscape(name))
 		}
+	}
+	return name
+}
+
+// checkName validates a name that is sent in JSON, whose encoder would turn invalid UTF-8 into another name.
+func checkName(name string) error {
+	if !utf8.ValidString(name) {
+		return failure(nil, "bad-name", "%q is not valid UTF-8", name)
 	}
 	return nil
 }
@@ -85,12 +122,14 @@ func (a *response) revision() int64 {
 
 func (a *response) fingerprint() string { return a.header.Get("Gavel-Cluster") }
 
+func (a *response) isPartial() bool { return a.header.Get("Gavel-Partial") != "" }
+
 func (a *response) lacksLeader() bool { return a.header.Get("Gavel-Leader") == "none" }
 
 // isRejection reports whether the request certainly was not executed. Among the 5xx statuses, only a member's
 // own 503 guarantees that.
 func (a *response) isRejection() bool {
-	return a.status/100 == 4 || (a.status == 503 && a.header.Get("Gavel-Revision") != "")
+	return a.status/100 == 4 || (a.status == 503 && !a.isOfBatch && a.header.Get("Gavel-Revision") != "")
 }
 
 func (a *response) decode(into any) error { return decodeJSON(a.body, into) }
@@ -107,13 +146,14 @@ var kindsOfCodes = map[string]error{
 }
 
 func (a *response) refusal(from endpoint) error {
+	isFromMember := a.header.Get("Gavel-Revision") != ""
+	if isFromMember && a.status < 300 {
+		return nil
+	}
 	code := fmt.Sprintf("http-%d", a.status)
 	// Another server's 404 must not be mistaken for a missing key, nor its 200 for a keep-alive.
-	if a.header.Get("Gavel-Revision") == "" {
+	if !isFromMember {
 		return failure(ErrUnavailable, code, "%s responded, but is not a Gavel member", from.text)
-	}
-	if a.status < 300 {
-		return nil
 	}
 	var problem struct{ Code, Detail string }
 	_ = a.decode(&problem) // If the body is not a problem document, the status suffices.

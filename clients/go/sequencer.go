@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
-	"fmt"
+	"strconv"
 	"sync"
 	"time"
 )
@@ -31,7 +31,10 @@ func (id *clientID) nextKey(revision int64) (string, error) {
 		id.name = encode(random[:16])
 	}
 	id.sequence++
-	return fmt.Sprintf("gavel-seq.%s.%d.%d.%s", id.name, id.sequence, revision, encode(random[16:])), nil
+	key := append(append(make([]byte, 0, 128), "gavel-seq."...), id.name...)
+	key = strconv.AppendUint(append(key, '.'), id.sequence, 10)
+	key = strconv.AppendInt(append(key, '.'), revision, 10)
+	return string(append(append(key, '.'), encode(random[16:])...)), nil
 }
 
 // replace discards an id that a clone of this process may be using.

@@ -363,7 +363,7 @@ func (s *Session) cleanupLimit() time.Duration {
 }
 
 func (s *Session) cleanUp(ctx context.Context, target string) cleanupResult {
-	r := newRequest("DELETE", target)
+	r := newBatchable(callLane, "DELETE", target)
 	limit := s.cleanupLimit()
 	_, err := s.client.members.call(ctx, r, 3*limit, limit)
 	status := asError(err).Status

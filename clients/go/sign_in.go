@@ -63,7 +63,7 @@ func (s *signIn) attempt(ctx context.Context, send sender, r *request, limit tim
 		if err != nil {
 			return nil, err
 		}
-		r.header.Set("Authorization", "Bearer "+token.text)
+		r.token = token.text
 		got, err := send(ctx, r, longer(limit-time.Since(began), limit/2))
 		refusal := asError(err)
 		if refusal.Status != 401 || token.text == rejected {
@@ -165,7 +165,7 @@ func (s *signIn) exchange(ctx context.Context, send sender, jwt string, current 
 		return nil, err
 	}
 	if current != nil {
-		r.header.Set("Authorization", "Bearer "+current.text)
+		r.token = current.text
 	}
 	requested := s.client.now()
 	got, err := send(ctx, r, limit)

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -17,6 +18,22 @@ type tlsFiles struct {
 	mutex     sync.Mutex
 	lastTrust *trust
 	lastPair  *tls.Certificate
+	// These are the contents from which the two were parsed. Parsing costs much more than reading.
+	trustSource, pairSource string
+}
+
+// contentsOf returns "" if the files cannot be compared with an earlier state. A pipe can be read only once.
+func contentsOf(paths ...string) string {
+	var all strings.Builder
+	for _, path := range paths {
+		info, err := os.Stat(path)
+		if err == nil && !info.Mode().IsRegular() {
+			return ""
+		}
+		saved, err := os.ReadFile(path)
+		fmt.Fprintf(&all, "%d %v %s", len(saved), err, saved)
+	}
+	return all.String()
 }
 
 // config returns the configuration for one connection, and the client certificate in it.
@@ -49,8 +66,12 @@ func (f *tlsFiles) trust() (*trust, error) {
 	}
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
+	source := contentsOf(f.ca)
+	if source != "" && source == f.trustSource {
+		return f.lastTrust, nil
+	}
 	if trusted, err := readTrust(f.ca); err == nil {
-		f.lastTrust = trusted
+		f.lastTrust, f.trustSource = trusted, source
 	} else if f.lastTrust == nil {
 		return nil, err
 	}
@@ -63,12 +84,20 @@ func (f *tlsFiles) keyPair() (*tls.Certificate, error) {
 	}
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
+	source := contentsOf(f.cert, either(f.key, f.keyBesideCert()))
+	if source != "" && source == f.pairSource {
+		return f.lastPair, nil
+	}
 	if pair, err := f.readKeyPair(); err == nil {
-		f.lastPair = pair
+		f.lastPair, f.pairSource = pair, source
 	} else if f.lastPair == nil {
 		return nil, err
 	}
 	return f.lastPair, nil
+}
+
+func (f *tlsFiles) keyBesideCert() string {
+	return strings.TrimSuffix(f.cert, filepath.Ext(f.cert)) + ".key"
 }
 
 // readKeyPair looks for an unnamed key beside the certificate, and then in its file.
@@ -80,7 +109,7 @@ func (f *tlsFiles) readKeyPair() (*tls.Certificate, error) {
 	if !chain.has("CERTIFICATE") {
 		return nil, chain.lacks("certificate")
 	}
-	beside := strings.TrimSuffix(f.cert, filepath.Ext(f.cert)) + ".key"
+	beside := f.keyBesideCert()
 	if f.key != "" || !exists(beside) {
 		return pairWithKey(chain, either(f.key, f.cert))
 	}

@@ -45,20 +45,21 @@ func OnContact(report func(connected bool, err error)) WatchOption {
 // WatchWithOptions is Watch with options.
 func (c *Client) WatchWithOptions(ctx context.Context, prefix, since string, options ...WatchOption) func(yield func(Update, error) bool) {
 	return func(yield func(Update, error) bool) {
-		f := c.newFeed("prefix", prefix, c.newContact(prefix, options).record)
-		if err := watch(ctx, f, prefix, since, yield); err != nil {
+		p := c.newPoller(filter{name: prefix}, c.newContact(prefix, options).record)
+		if err := watch(ctx, p, since, yield); err != nil {
 			yield(Update{}, err)
 		}
 	}
 }
 
-func watch(ctx context.Context, f *feed, prefix, position string, yield func(Update, error) bool) error {
-	err := f.reach(ctx)
+func watch(ctx context.Context, p *poller, position string, yield func(Update, error) bool) error {
+	defer p.close()
+	err := p.reach(ctx)
 	for reason := "start"; err == nil; {
-		var next batch
+		var next delivery
 		if position != "" {
-			next, err = f.poll(ctx, position, pollWait)
-		} else if next, err = f.snapshot(ctx, prefix); err == nil {
+			next, err = p.next(ctx, position, pollWait)
+		} else if next, err = p.snapshot(ctx); err == nil {
 			next.updates[0].Reset = reason
 		}
 		if isHistoryGone(err) {
