@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/access/auth_context.h"
 #include "api/budget.h"
@@ -97,6 +98,10 @@ public:
     // What was written still leaves.
     virtual void end_stream() = 0;
 
+    // Instead of respond(): dispatches each request as a call of its own, by the same caller, and
+    // sends each response as soon as it is ready.
+    virtual void run_batch(std::vector<Request> parts) = 0;
+
     Services services;
     Request request{};
     Parameters parameters{};
@@ -115,10 +120,12 @@ public:
     // connection.
     std::shared_ptr<void> watching{};
     std::chrono::milliseconds queue_for{};  // See core::Submission.
+    std::uint64_t deleted_so_far{};         // By the earlier steps of a recursive delete.
     bool asks_to_wait{};                    // Its time then says nothing about the member.
     bool has_unnamed_events{};              // Of a watch: the data of each event names its kind.
     AuthContext auth{};
     bool is_of_a_stranger{};  // A probe that lacks the TLS or the certificate that others need.
+    bool is_in_batch{};       // It cannot wait.
     bool speaks_consul{};     // By the listener that it came to.
     std::size_t route{};      // For route_at(); routes().size() for none.
 };

@@ -205,6 +205,11 @@ Problem problem_for(const statemachine::IdempotencyKeyExpired& expired) {
             ",\"retained_ms\":" + std::to_string(expired.retained)};
 }
 
+// The handler continues such a delete instead of responding.
+Problem problem_for(const statemachine::PartlyDeleted&) {
+    return to_problem(core::Failure{core::Failure::Kind::outcome_unknown}, false);
+}
+
 Problem problem_for(const statemachine::TooMuch& outcome) {
     static_assert(fields_of<statemachine::TooMuch> == 1);
     const statemachine::Limits limits;

@@ -28,13 +28,14 @@ constexpr std::string_view explain[] = {"consistency", "min_revision", "token", 
 constexpr std::string_view key_read[] = {"consistency", "min_revision", "meta",
                                          "wait",        "revision",     "values"};
 constexpr std::string_view key_put[] = {"session"};
-constexpr std::string_view key_remove[] = {"recursive", "dry_run"};
+constexpr std::string_view key_remove[] = {"recursive", "atomic", "dry_run"};
 constexpr std::string_view watches[] = {"prefix",        "key",         "locks",    "members",
                                         "since",         "snapshot",    "wait",     "values",
                                         "last_event_id", "consistency", "heartbeat"};
 constexpr std::string_view streams[] = {"prefix",      "key",      "locks",         "members",
                                         "since",       "snapshot", "last_event_id", "heartbeat",
                                         "consistency", "values"};
+constexpr std::string_view feeds[] = {"since", "snapshot", "heartbeat", "consistency", "values"};
 constexpr std::string_view encoded[] = {"values"};
 constexpr std::string_view watches_many[] = {"prefix", "key", "locks"};
 constexpr std::string_view pulses[] = {"prefix", "key", "locks", "lock", "session", "members"};
@@ -85,6 +86,7 @@ constexpr std::array rows{
         .with_parameters(encoded)
         .with_body()
         .with_conditions(guarded),
+    Route(post, "/v1/batch", run_batch, public_access, consumes::nothing).with_body(),
     Route(post, "/v1/sessions/{id}/keepalive", keep_session_alive, releases, consumes::nothing),
     Route(post, "/v1/sessions", open_session, uses_sessions, consumes::write | consumes::sessions)
         .with_body(),
@@ -106,6 +108,7 @@ constexpr std::array rows{
         .with_conditions(guarded),
     Route(get, "/v1/watch", watch, any_caller, consumes::stream | consumes::poll)
         .with_parameters(watches, watches_many),
+    Route(post, "/v1/watch", watch, any_caller, consumes::stream).with_parameters(feeds).with_body(),
     Route(get, "/v1/events", stream_events, any_caller, consumes::stream)
         .with_parameters(streams, watches_many),
     Route(get, "/v1/pulse", get_pulse, any_caller, consumes::stream)

@@ -35,7 +35,7 @@ tags:
   - name: access
     description: Identities, access tokens, policies and issuers of JWTs.
   - name: operations
-    description: Status, health checks, metrics, backups and this document.
+    description: Status, health checks, metrics, backups, batches and this document.
 
 paths:
   /v1/sessions:
@@ -871,9 +871,16 @@ paths:
         - name: recursive
           in: query
           description: >-
-            Delete every key under a tree such as `app/`, at one revision. That needs format level 9. Without the
-            slash, the key `app` is deleted, too. More than 10,000 keys fail with 409 `too-much-at-once`. Cannot
+            Delete every key under a tree such as `app/`. That needs format level 9. Without the slash, the key
+            `app` is deleted, too. Up to 10,000 keys are deleted at one revision, and more over several. Cannot
             be combined with If-Match or If-None-Match.
+          schema: {type: boolean, default: false}
+        - name: atomic
+          in: query
+          description: >-
+            Fail with 409 `too-much-at-once` if a recursive delete needs more than one revision. Below format
+            level 9, it always does.
+          allowEmptyValue: true
           schema: {type: boolean, default: false}
         - name: dry_run
           in: query
@@ -1058,6 +1065,42 @@ paths:
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/batch:
+    post:
+      tags: [operations]
+      operationId: batch
+      x-needs: Nothing.
+      summary: Send up to 256 independent requests at once.
+      description: >-
+        The body is a sequence of HTTP/1.1 requests for keys, transactions, locks and sessions. They run
+        concurrently, in no order, with the credentials of the batch, and each needs its own permissions.
+        They cannot wait. The response has one HTTP
+        response for each of them, in the order of completion, whose `Gavel-Part` header is the request's index.
+      requestBody:
+        required: true
+        content:
+          application/http:
+            schema: {type: string}
+            example: "GET /v1/config/a HTTP/1.1\r\n\r\nGET /v1/config/b HTTP/1.1\r\n\r\n"
+      responses:
+        '200':
+          description: The responses. Each is sent as soon as it is ready.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+            X-Accel-Buffering: {description: '`no` if the responses are sent one after another.', schema: {type: string}}
+          content:
+            application/http:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
   /v1/transactions:
@@ -1458,8 +1501,9 @@ paths:
           in: query
           description: >-
             By default, a member that has had no leader for 3s closes the stream, and responds to long polls and
-            new streams with 503 `no-leader`. With `stale`, it keeps serving them. `linearizable` requires `wait`: a
-            response without `more` then covers every write that was completed before the request.
+            new streams with 503 `no-leader`. With `stale`, it keeps serving them. With `linearizable`, a long
+            poll's response without `more` covers every write that was completed before the request, and a stream
+            has a bookmark with `confirmed_ms` every 1.5s.
           schema: {type: string, enum: [linearizable, stale]}
         - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/LastEventId'
@@ -1501,6 +1545,63 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    post:
+      tags: [watches]
+      operationId: watchMany
+      x-needs: '`read` on at least part of what is watched.'
+      summary: Watch more prefixes and keys than fit into a URL.
+      description: This is the stream of `GET /v1/watch`. It changes nothing.
+      parameters:
+        - $ref: '#/components/parameters/Since'
+        - $ref: '#/components/parameters/Snapshot'
+        - name: consistency
+          in: query
+          description: >-
+            With `linearizable`, the stream has a bookmark with `confirmed_ms` every 1.5s. With `stale`, it stays
+            open while the member has no leader.
+          schema: {type: string, enum: [linearizable, stale]}
+        - $ref: '#/components/parameters/Values'
+        - $ref: '#/components/parameters/LastEventId'
+        - $ref: '#/components/parameters/Heartbeat'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              description: At least one prefix or key is required.
+              type: object
+              additionalProperties: false
+              properties:
+                prefixes: {description: Watch all keys that start with one of these., type: array, maxItems: 10000, items: {type: string}}
+                keys: {description: Watch these keys., type: array, maxItems: 10000, items: {$ref: '#/components/schemas/KeyName'}}
+            example: {prefixes: [app/, db/], keys: [leader]}
+      responses:
+        '200':
+          description: The stream.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
+            Cache-Control: {description: '`no-store`.', schema: {type: string}}
+            X-Accel-Buffering: {description: '`no`.', schema: {type: string}}
+          content:
+            text/event-stream:
+              schema:
+                description: Each event is a StreamEvent.
+                type: string
+                contentSchema: {$ref: '#/components/schemas/StreamEvent'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -4498,6 +4599,11 @@ components:
       properties:
         event: {type: string, const: bookmark}
         revision: {$ref: '#/components/schemas/Revision'}
+        confirmed_ms:
+          description: >-
+            Only with `consistency=linearizable`. Every write that was completed up to this many milliseconds after
+            the member received the request has been sent.
+          type: integer
         snapshot: {description: This bookmark completes the snapshot., allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
     ResetEvent:
       description: The stream cannot resume from the requested position. Read the current state again and continue from here.
@@ -5256,6 +5362,7 @@ components:
         limit: {type: string}
         retained_ms: {description: 'With `idempotency-key-expired`: the write was not executed in this many milliseconds before the rejection.', type: integer}
         most: {description: 'With `too-much-at-once`: the maximum allowed.', type: integer}
+        deleted: {description: 'With `outcome-unknown`: a recursive delete removed at least this many keys before it stopped.', type: integer}
         quota:
           description: With `quota-exceeded`.
           type: object

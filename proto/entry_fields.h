@@ -185,6 +185,8 @@ inline constexpr auto fields<DeletePrefix> = Fields{
     field<2, &DeletePrefix::author, Label>,
     field<3, &DeletePrefix::guard, Optional<Nested>>,
     field<10, &DeletePrefix::reason, Label>,
+    field<11, &DeletePrefix::in_steps, Number, stepwise_delete_level>,
+    field<12, &DeletePrefix::deleted_before, Number, stepwise_delete_level>,
     level_rule<level_of_prefix>,
 };
 

@@ -90,6 +90,9 @@ template <>
 inline constexpr auto fields<PrefixDeleted> = Fields{field<1, &PrefixDeleted::count>};
 
 template <>
+inline constexpr auto fields<PartlyDeleted> = Fields{field<1, &PartlyDeleted::count>};
+
+template <>
 inline constexpr auto fields<Transacted::Result> = Fields{
     field<1, &Transacted::Result::kind, Enum<Transacted::Result::Kind::got>>,
     field<2, &Transacted::Result::number>,
@@ -245,6 +248,7 @@ inline constexpr auto alternatives<Outcome> = Alternatives{
     alternative<42, PastErased>,
     alternative<43, ConsulTransacted>,
     alternative<44, IdempotencyKeyExpired>,
+    alternative<45, PartlyDeleted>,
 };
 
 }  // namespace gavel::proto::wire

@@ -181,6 +181,10 @@ struct DeletePrefix {
     std::string author{};
     std::optional<Guard> guard{};
     std::string reason{};
+    // A tree that is too large for one command loses its first keys, with PartlyDeleted. The sender
+    // then repeats the command, with that outcome's count as `deleted_before`.
+    bool in_steps{};
+    std::uint64_t deleted_before{};
     bool operator==(const DeletePrefix&) const = default;
 };
 

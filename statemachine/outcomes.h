@@ -270,6 +270,10 @@ struct PrefixDeleted {
     std::uint64_t count{};
     bool operator==(const PrefixDeleted&) const = default;
 };
+struct PartlyDeleted {
+    std::uint64_t count{};  // This includes the earlier steps.
+    bool operator==(const PartlyDeleted&) const = default;
+};
 // More than one command may do. Changes nothing.
 struct TooMuch {
     enum class What : std::uint8_t { keys_deleted, bytes_got, bytes_compared };
@@ -371,9 +375,10 @@ using Outcome =
                  MembersChanged, EpochMismatch, MembersRefused, Deadlock, LockRefused, Transacted,
                  StaleToken, PrefixDeleted, TooMuch, RolledBack, RollBackRefused, QuotaExceeded,
                  StorageFull, RuleNotFound, SchemaChanged, SessionEnding, Denied, AccessChanged,
-                 AccessRefused, PastErased, ConsulTransacted, IdempotencyKeyExpired>;
+                 AccessRefused, PastErased, ConsulTransacted, IdempotencyKeyExpired,
+                 PartlyDeleted>;
 
-// Every outcome has its place in one of these four lists; is_passing() does not compile otherwise.
+// Every outcome has its place in one of these five lists; is_passing() does not compile otherwise.
 template <class T>
 concept Success =
     OneOf<T, Done, SessionOpened, SessionEnded, SessionEnding, LockGranted, LockQueued,
@@ -391,6 +396,9 @@ concept LackOfRoom = OneOf<T, LimitReached, TooMuch, RollBackRefused, QuotaExcee
 // The command rested on another schema or right than is in force. With those it may go well.
 template <class T>
 concept Outdated = OneOf<T, SchemaChanged, Denied>;
+// A retry continues the work. All steps have the same Idempotency-Key, so none runs after the last.
+template <class T>
+concept Unfinished = OneOf<T, PartlyDeleted>;
 
 bool lacks_room(const Outcome& outcome);
 

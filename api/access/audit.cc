@@ -60,7 +60,8 @@ std::string_view audit_event_of(const Call& call) {
     if (call.auth.route == nullptr) return {};
     const Route& route = *call.auth.route;
     if (route.handle == sign_in) return "sign-in";
-    const bool writes = route.method != Method::get && !is_keep_alive(route);
+    const bool writes = route.method != Method::get && !is_keep_alive(route) &&
+                        route.handle != watch && route.handle != run_batch;
     if (!writes && route.handle != get_backup) return {};
     const AuthContext& auth = call.auth;
     if (auth.principal.rights == nullptr) return {};

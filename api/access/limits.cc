@@ -151,6 +151,8 @@ std::optional<Problem> count_stream(Call& call) {
 }
 
 Result<RequestSlot, Problem> take_slot(Call& call) {
+    if (call.is_in_batch)
+        return Problem{ProblemCode::bad_parameter, "wait: a request in a batch cannot wait"};
     if (has_no_policy(call.auth)) {
         const auto& rights = call.auth.principal.rights;
         const statemachine::Denied denied{.why = statemachine::Denied::Why::no_right,

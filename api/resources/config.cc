@@ -15,6 +15,7 @@
 #include "base/str_append.h"
 #include "statemachine/access/rights.h"
 #include "statemachine/keys/keys.h"
+#include "statemachine/levels.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -111,12 +112,14 @@ void would_be_deleted(const CallPtr& call, const statemachine::Applied& applied)
 
 Result<statemachine::Command, Problem> parse_delete(const Call& call) {
     static_assert(fields_of<statemachine::DeleteKey> == 5);
-    static_assert(fields_of<statemachine::DeletePrefix> == 4);
+    static_assert(fields_of<statemachine::DeletePrefix> == 6);
     RequestReader request(call);
     auto condition = request.take(precondition_of(call));
     auto guard = request.take(guard_of(call));
     Note note = request.take(note_of(call));
     const bool recursive = request.permission("recursive");
+    const bool in_steps = !request.flag("atomic") &&
+                          call.services.gateway.level() >= statemachine::stepwise_delete_level;
     if (request.problem()) return *request.problem();
     if (!recursive && statemachine::names_a_tree(call.name))
         return Problem{ProblemCode::bad_name,
@@ -136,7 +139,21 @@ Result<statemachine::Command, Problem> parse_delete(const Call& call) {
     return statemachine::Command(statemachine::DeletePrefix{.key = call.name,
                                                             .author = std::move(note.author),
                                                             .guard = std::move(guard),
-                                                            .reason = std::move(note.reason)});
+                                                            .reason = std::move(note.reason),
+                                                            .in_steps = in_steps});
+}
+
+// Submits the next step of a recursive delete after each one that leaves keys.
+Finish finish_tree_deletion(statemachine::DeletePrefix command) {
+    return [command = std::move(command)](const CallPtr& call, const core::Executed& executed) {
+        const auto* partly = std::get_if<statemachine::PartlyDeleted>(&executed.outcome);
+        if (partly == nullptr) return call->respond(was_deleted(*call, executed));
+        call->deleted_so_far = partly->count;
+        if (call->is_gone()) return respond(call, to_problem(executed.outcome));  // For the audit.
+        statemachine::DeletePrefix next = command;
+        next.deleted_before = partly->count;
+        submit_once(call, next, finish_tree_deletion(command));
+    };
 }
 
 }  // namespace
@@ -302,6 +319,8 @@ void delete_key(const CallPtr& call) {
     const bool dry_run = request.flag("dry_run");
     if (request.problem()) return respond(call, *request.problem());
     if (dry_run) return preview(call, std::move(command), would_be_deleted);
+    if (const auto* tree = std::get_if<statemachine::DeletePrefix>(&command))
+        return execute(call, command, finish_tree_deletion(*tree));
     execute(call, std::move(command), was_deleted);
 }
 

@@ -41,10 +41,22 @@ bool needs_mark(std::string_view name) {
            name.ends_with(name_mark);
 }
 
+// Other errors promise that nothing was done, so one that stops a delete midway cannot keep its code.
+Problem partly_done(const Call& call, const Problem& cause) {
+    const std::string count = std::to_string(call.deleted_so_far);
+    Problem problem{ProblemCode::outcome_unknown,
+                    "the delete stopped with " + std::string(cause.code.slug) + " after " + count +
+                        " keys; repeat the request to delete the rest",
+                    ",\"deleted\":" + count};
+    problem.safe_to_repeat = call.request.header("idempotency-key") != nullptr;
+    return problem;
+}
+
 }  // namespace
 
 Response problem_response(const Call& call, const Problem& problem) {
     if (call.speaks_consul) return consul::problem_to_response(problem);
+    if (call.deleted_so_far != 0) return to_response(partly_done(call, problem), call.request_id);
     const auto* tags = call.request.header("if-match");
     if (problem.code != ProblemCode::precondition_failed || tags == nullptr ||
         !tags->starts_with("W/"))

@@ -47,6 +47,8 @@ statemachine::Ptr<statemachine::KeyValue> first_key_in(const statemachine::Machi
 
 // transactions.cc
 void transact(const CallPtr& call);
+// batch.cc
+void run_batch(const CallPtr& call);
 // history.cc
 void get_history(const CallPtr& call);
 void erase_history(const CallPtr& call);

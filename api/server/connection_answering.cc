@@ -10,27 +10,35 @@ namespace gavel::api {
 
 void StreamConnection::respond(Response response) {
     if (phase_ != Phase::handling) return tell_witness(response.status);
-    phase_ = Phase::writing;
-    waiting.reset();
-    // A query gives its turn back now, and not with the next request on this connection.
-    if (speaks_consul) watching.reset();
-    auth.stream_slot.reset();
-    note(response);
+    start_writing(response);
     let_go_of_body();
-    // Behind a balanced address, only a new connection can reach a member that has a leader.
-    const bool lacks_leader = response.status >= 500 && services.gateway.leader() == 0;
-    closing_ =
-        closing_ || response.close || lacks_leader || !request.keep_alive || worker_->draining();
-    std::string& head = output_.begin_head();
-    append_head(head, response, common(response, response.streamed));
-    head.erase(0, std::exchange(sent_ahead_, 0));
-    probes_due_ = 0;
     const bool has_body = request.method != Method::head && !response.content().empty() &&
                           response.status != 304 && response.status != 204;
     if (has_body) output_.take_body(response, services.answers);
     if (may_write_at_once()) return has_sent_whole_answer() ? next_request() : write();
     worker_->in_turn(0,
                      [me = self()] { me->stream_.is_still_trusted() ? me->write() : me->close(); });
+}
+
+// Leaves the head of the response in the output.
+void StreamConnection::start_writing(const Response& response) {
+    phase_ = Phase::writing;
+    waiting.reset();
+    // A query gives its turn back now, and not with the next request on this connection.
+    if (speaks_consul) watching.reset();
+    auth.stream_slot.reset();
+    note(response);
+    closing_ = closing_ || response.close || shows_lost_leader(response) || !request.keep_alive ||
+               worker_->draining();
+    std::string& head = output_.begin_head();
+    append_head(head, response, common(*this, response, response.streamed));
+    head.erase(0, std::exchange(sent_ahead_, 0));
+    probes_due_ = 0;
+}
+
+// Behind a balanced address, only a new connection can reach a member that has a leader.
+bool StreamConnection::shows_lost_leader(const Response& response) const {
+    return response.status >= 500 && services.gateway.leader() == 0;
 }
 
 Response StreamConnection::answer_to(const Problem& problem) const {
@@ -43,12 +51,12 @@ void StreamConnection::fail(const Problem& problem) {
     respond(std::move(response));
 }
 
-CommonFields StreamConnection::common(const Response& response, bool streamed) {
+CommonFields StreamConnection::common(const Call& call, const Response& response, bool streamed) {
     const auto& origins = services.options.origins;
-    const bool hides = is_of_a_stranger || auth.is_unprivileged();
+    const bool hides = is_of_a_stranger || call.auth.is_unprivileged();
     return {.date = worker_->date(),
-            .request_id = request_id,
-            .applied = hides ? 0 : response.applied.value_or(revision),
+            .request_id = call.request_id,
+            .applied = hides ? 0 : response.applied.value_or(call.revision),
             .leader = hides ? std::uint16_t{0} : services.gateway.leader(),
             .cluster = worker_->fingerprint(),
             .endpoints = hides ? nullptr : unknown_endpoints(*this),
@@ -57,8 +65,8 @@ CommonFields StreamConnection::common(const Response& response, bool streamed) {
             .streamed = streamed,
             .origin = listed_origin(request, origins),
             .depends_on_origin = !origins.empty(),
-            .depends_on_caller = auth.is_enforced,
-            .is_partial = auth.is_partial && response.status == 200};
+            .depends_on_caller = call.auth.is_enforced,
+            .is_partial = call.auth.is_partial && response.status == 200};
 }
 
 // Also when the client has gone: what it asked for may have been done.
@@ -67,20 +75,24 @@ void StreamConnection::tell_witness(unsigned status) {
 }
 
 void StreamConnection::note(const Response& response) {
-    const unsigned status = response.status;
+    tell_witness(response.status);
+    count_and_log(*this, response);
+}
+
+void StreamConnection::count_and_log(const Call& call, const Response& response) const {
     const auto took = steady_clock::now() - started_;
-    services.metrics.count(route, status, took, asks_to_wait);
-    tell_witness(status);
+    services.metrics.count(call.route, response.status, took, call.asks_to_wait);
     const auto& log = services.options.access_log;
     if (!log) return;
-    const auto* trace = request.header("traceparent");
-    const std::string discreet = speaks_consul ? consul::redact_token(request.target) : "";
-    log({.method = to_string(request.method),
-         .target = speaks_consul ? discreet : request.target,
-         .status = status,
+    const Request& asked = call.request;
+    const auto* trace = asked.header("traceparent");
+    const std::string discreet = speaks_consul ? consul::redact_token(asked.target) : "";
+    log({.method = to_string(asked.method),
+         .target = speaks_consul ? discreet : asked.target,
+         .status = response.status,
          .took = std::chrono::duration_cast<std::chrono::microseconds>(took),
-         .revision = response.applied.value_or(revision),
-         .request_id = request_id,
+         .revision = response.applied.value_or(call.revision),
+         .request_id = call.request_id,
          .traceparent = trace != nullptr ? std::string_view(*trace) : std::string_view()});
 }
 
@@ -116,6 +128,10 @@ void StreamConnection::on_written(error_code error, std::size_t count) {
     services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
     output_.on_written();
     if (count > write_bytes_max) limit_unsent_bytes(stream_.socket(), 0);
+    if (batch_ != nullptr) {
+        deadline_ = steady_clock::time_point::max();
+        return flush_batch();
+    }
     if (!closing_) return next_request();
     if (worker_->draining() && has_unsent_bytes(stream_.socket())) return linger_until_taken();
     linger();

@@ -25,7 +25,7 @@ void StreamConnection::start_stream(Response head, StreamEvents events) {
     streaming_ = std::make_unique<Streaming>();
     streaming_->events = std::move(events);
     auto text = std::make_shared<std::string>();
-    append_head(*text, head, common(head, true));
+    append_head(*text, head, common(*this, head, true));
     text->erase(0, sent_ahead_);
     streaming_->output.add(std::move(text));
     flush();
@@ -62,6 +62,7 @@ bool StreamConnection::has_own_limit() const {
 void StreamConnection::let_go_of_request() {
     free_memory(request.target);
     free_memory(request.headers);
+    let_go_of_body();
     parameters = {};
     output_.shrink(true);
     filled_ = 0;

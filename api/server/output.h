@@ -22,6 +22,7 @@ class ResponseOutput {
 public:
     // Returns an empty buffer that keeps the capacity of the previous response.
     std::string& begin_head();
+    void append_to_head(std::string_view text) { text_ += text; }
     void take_body(Response& response, Budget& budget);
     std::array<boost::asio::const_buffer, 2> buffers() const;
     bool holds_budget() const { return share_ != nullptr; }

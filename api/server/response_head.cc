@@ -25,8 +25,12 @@ void keep_from_shared_caches(std::string& head, std::size_t fields) {
 }  // namespace
 
 void append_head(std::string& out, const Response& response, const CommonFields& common) {
-    str_append(out, "HTTP/1.1 ", response.status, " ", reason_phrase(response.status),
-               "\r\nDate: ", common.date, "\r\n", response.fields);
+    str_append(out, "HTTP/1.1 ", response.status, " ", reason_phrase(response.status));
+    if (common.part) {
+        str_append(out, "\r\nGavel-Part: ", *common.part, "\r\n", response.fields);
+    } else {
+        str_append(out, "\r\nDate: ", common.date, "\r\n", response.fields);
+    }
     if (common.depends_on_caller) keep_from_shared_caches(out, out.size() - response.fields.size());
     if (common.is_partial) out += partial_field;
     if (!common.streamed && has_content(response.status)) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,6 +13,7 @@ namespace gavel::api {
 // What every response says beside its own fields.
 struct CommonFields {
     std::string_view date{};
+    std::optional<std::size_t> part{};  // A response in a batch has its index instead of a date.
     std::string_view request_id{};
     std::uint64_t applied{};
     std::uint16_t leader{};  // 0: none.

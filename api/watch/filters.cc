@@ -9,7 +9,35 @@
 
 namespace gavel::api {
 
+namespace {
+
+constexpr std::size_t posted_names_max = 10'000;
+
+as::Array names_into(std::vector<std::string>& names, NameCheck check) {
+    return {.most = posted_names_max,
+            .read_element = [&names, check](const JsonField& name) -> FieldFault {
+                if (name.kind != JsonField::Kind::text) return Unfit{"must contain only strings"};
+                if (auto unfit = check(name.text)) return *std::move(unfit);
+                names.push_back(name.text);
+                return std::nullopt;
+            }};
+}
+
+Result<core::WatchFilter, Problem> parse_posted_filter(std::string_view body) {
+    core::WatchFilter filter;
+    const BodyField table[] = {{"prefixes", names_into(filter.prefixes, check_key_prefix)},
+                               {"keys", names_into(filter.keys, check_key_name)}};
+    if (const auto fields = read_body(body, table); !fields) return fields.error();
+    if (filter == core::WatchFilter{})
+        return bad_field("prefixes", "at least one prefix or key is required");
+    filter.tidy();
+    return filter;
+}
+
+}  // namespace
+
 Result<core::WatchFilter, Problem> parse_watch_filter(const Call& call) {
+    if (call.request.method == Method::post) return parse_posted_filter(call.request.body);
     RequestReader request(call);
     core::WatchFilter filter;
     filter.prefixes = request.texts("prefix", check_key_prefix);

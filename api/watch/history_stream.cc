@@ -82,7 +82,8 @@ void HistoryStream::await_turn(std::size_t weight) {
 
 void HistoryStream::catch_up() {
     go_on();
-    if (!gone() && has_caught_up() && std::exchange(owes_bookmark_, false)) bookmark();
+    if (gone() || !has_caught_up()) return;
+    if (std::exchange(owes_bookmark_, false) || owes_confirmation()) bookmark();
 }
 
 void HistoryStream::forget_kept() {

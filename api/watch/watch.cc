@@ -43,7 +43,7 @@ struct WatchRequest {
     WatchHub::Attention attention{};
     std::shared_ptr<void> place{};  // Of a stream, among the bounded number of them.
     bool begins_anew{};             // It resumed too late, and is to get the snapshot after all.
-    bool is_linearizable{};         // A poll that must see every write completed before it.
+    bool is_linearizable{};         // It must see every write completed before it.
     bool is_confirmed{};            // Its first read was linearizable, so later ones need not be.
     bool accepts_stale{};           // It is served even by a member that is cut off.
     std::optional<milliseconds> heartbeat{};
@@ -88,8 +88,6 @@ void read_liveness(const Call& call, RequestReader& request, WatchRequest& asked
     if (call.parameters.find("consistency") != nullptr) {
         asked.accepts_stale = request.take(read_options(call)).stale;
         asked.is_linearizable = !asked.accepts_stale;
-        if (!asked.wait && !asked.accepts_stale)
-            request.reject("consistency", "must be stale without the wait parameter");
     }
     asked.heartbeat = request.duration("heartbeat", {}, call.services.options.wait_max);
     if (asked.heartbeat && (asked.wait || *asked.heartbeat < std::chrono::seconds(1)))
@@ -407,7 +405,8 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
         .first = std::move(first),
         .is_far_behind = start.floor > 0 && revision < std::midpoint(start.floor, start.applied),
         .heartbeat = asked.heartbeat,
-        .accepts_stale = asked.accepts_stale};
+        .accepts_stale = asked.accepts_stale,
+        .is_confirmed = asked.is_linearizable};
     if (start.there) return begin_stream(std::move(stream), asked.snapshot, *start.there);
     begin_stream(std::move(stream), start.piece);
 }

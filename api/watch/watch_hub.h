@@ -19,6 +19,7 @@
 #include "api/places.h"
 #include "api/watch/selections.h"
 #include "api/watch/start_limiter.h"
+#include "api/watch/stream_confirmer.h"
 #include "core/gateway.h"
 #include "core/watch/watch_filter.h"
 #include "statemachine/access/access_state.h"
@@ -97,6 +98,7 @@ public:
     void advance(statemachine::Revision applied);
     std::size_t size() const { return where_.size(); }
     WatchStartLimiter& start_limiter() { return start_limiter_; }
+    StreamConfirmer& confirmer() { return confirmer_; }
 
 private:
     struct Group;
@@ -138,6 +140,7 @@ private:
     Index by_key_{};
     Index by_lock_name_{};
     WatchStartLimiter start_limiter_{};
+    StreamConfirmer confirmer_{*this};
     PrefixIndex by_prefix_{};
     PrefixIndex by_lock_{};
     Entry of_members_{};

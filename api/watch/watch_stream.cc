@@ -60,7 +60,19 @@ void Stream::start(NewStream given) {
     // there.
     if (!is_still_allowed()) return;
     if (!given.first.empty()) send(std::move(given.first));
+    if (given.is_confirmed) {
+        confirmed_.emplace(0);
+        hub().confirmer().add(self, call_->services.gateway, call_->services.mailbox);
+    }
     if (!gone_) begin();
+}
+
+void Stream::confirm(std::chrono::steady_clock::time_point as_of) {
+    if (gone_) return;
+    confirmed_ = std::chrono::floor<std::chrono::milliseconds>(as_of - call_->auth.received_at);
+    if (!has_caught_up()) return;
+    note_bookmark(as_of);
+    bookmark();
 }
 
 void Stream::on_changes(const Matched& matched) {
@@ -82,7 +94,7 @@ void Stream::on_tick(std::chrono::steady_clock::time_point now) {
     if (gateway.is_cut_off() && !accepts_stale_) return finish();
     if (!has_caught_up()) return;
     // Only the head of a new stream can tell the client of other members.
-    if (call_->request.header("known-endpoints") != nullptr && gateway.endpoints() != endpoints_) {
+    if (follows_endpoints_ && gateway.endpoints() != endpoints_) {
         bookmark();
         return gone_ ? void() : finish();
     }
@@ -134,7 +146,11 @@ void Stream::finish() {
 
 void Stream::bookmark() {
     const Position position{hub().position(), history_id()};
-    send(stream_event("bookmark", position_data(position.revision), position));
+    JsonWriter json;
+    json.open('{').number("revision", position.revision);
+    if (const auto confirmed = std::exchange(confirmed_, std::nullopt))
+        json.number("confirmed_ms", static_cast<std::uint64_t>(confirmed->count()));
+    send(stream_event("bookmark", json.close('}').take(), position));
 }
 
 void Stream::leave() {

@@ -25,6 +25,7 @@ struct NewStream {
     // The client may ask for more frequent bookmarks than the default.
     std::optional<std::chrono::milliseconds> heartbeat{};
     bool accepts_stale{};  // It stays open while the member is cut off.
+    bool is_confirmed{};   // Its start was a linearizable read, and it wants confirmed bookmarks.
 };
 
 Response stream_head();
@@ -50,6 +51,9 @@ public:
     void on_access_changed() override { static_cast<void>(is_still_allowed()); }
     std::optional<statemachine::TokenId> token() const override { return call_->auth.token_id(); }
     void on_end() override;
+    // Every write that was completed before that time has passed the hub.
+    void confirm(std::chrono::steady_clock::time_point as_of);
+    bool gone() const { return gone_; }
 
 protected:
     virtual bool has_caught_up() const = 0;
@@ -62,7 +66,7 @@ protected:
     const CallPtr& call() const { return call_; }
     const core::WatchFilter& filter() const { return filter_; }
     Values values() const { return values_; }
-    bool gone() const { return gone_; }
+    bool owes_confirmation() const { return confirmed_.has_value(); }
     WatchHub& hub() const { return call_->services.hub; }
     Budget& budget() const { return call_->services.answers; }
     core::HistoryId history_id() const { return call_->services.gateway.history_id(); }
@@ -88,9 +92,13 @@ private:
     std::optional<std::chrono::milliseconds> heartbeat_;
     bool accepts_stale_;
     Values values_ = values_for(call_->parameters);
+    // The connection discards the request's headers when the stream starts.
+    bool follows_endpoints_ = call_->request.header("known-endpoints") != nullptr;
     // A client that follows the membership received these with the head of the stream.
     statemachine::Ptr<core::Endpoints> endpoints_ = call_->services.gateway.endpoints();
     std::chrono::steady_clock::time_point last_bookmark_{};
+    // The next bookmark reports this time, which counts from the arrival of the request.
+    std::optional<std::chrono::milliseconds> confirmed_{};
     bool is_quiet_ = true;  // No event came for it since the last on_aged().
     bool gone_{};
 };

@@ -11,6 +11,7 @@ BODIES: dict[str, object] = {
     'setQuota': {'keys': 9}, 'setQuotaOfPrefix': {'keys': 9}, 'replaceVoters': {'voters': [1, 2]},
     'addMember': {'name': 'n9', 'peer_address': '127.0.0.1:1'}, 'createToken': {'identity': 'x'},
     'updateMember': {'peer_address': '127.0.0.1:1'}, 'inviteMember': {'name': 'n9'},
+    'watchMany': {'prefixes': ['']},
     'setIssuer': {'issuer': 'https://issuer.example', 'audience': 'gavel',
                   'rules': [{'identity': 'job-${sub}'}],
                   'keys': {'keys': [{'kty': 'OKP', 'crv': 'Ed25519',

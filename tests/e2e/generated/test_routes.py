@@ -46,7 +46,7 @@ BODIES: dict[str, list[Any]] = {
     'setQuotaOfPrefix': [{'keys': 5}], 'updateMember': [{'peer_address': '127.0.0.1:2'}],
     'addMember': [{'name': '<new>', 'peer_address': '127.0.0.1:2', 'role': 'learner'}],
     'replaceVoters': [{'voters': [1, 2, 3, 4]}, {'voters': [1, 2, 99]}], 'inviteMember': [{'name': '<new>'}],
-    'createToken': [{'identity': '<identity>'}],
+    'createToken': [{'identity': '<identity>'}], 'watchMany': [{'prefixes': ['<tree>'], 'keys': ['<key>']}],
     'setPolicy': [{'rules': [{'config': '<tree>', 'allow': ['read']},
                              {'locks': '<locks>', 'allow': ['read']}]},
                   {'name': '<unused_policy>', 'rules': []}],
@@ -60,11 +60,11 @@ ACCEPTED = Exceptions({
         'setIdentity {name}', 'setIssuer {name}']),
     'It is about keys, locks or identities that may be created later.': ([MISTYPED], [
         'setSchema {prefix}', 'setQuotaOfPrefix {prefix}', 'explainLock {name}',
-        'watch ?key', 'streamEvents ?key', 'getPulse ?key', 'getPulse ?lock']),
+        'watch ?key', 'watchMany keys', 'streamEvents ?key', 'getPulse ?key', 'getPulse ?lock']),
     'It is a prefix that selects: it may match nothing, and the empty one matches all.': ([MISTYPED, EMPTY], [
         'listKeys ?prefix', 'listLocks ?prefix', 'watch ?prefix', 'watch ?locks', 'streamEvents ?prefix',
         'streamEvents ?locks', 'getPulse ?prefix', 'getPulse ?locks', 'explainAccess ?name',
-        'setPolicy rules.config', 'setPolicy rules.locks']),
+        'setPolicy rules.config', 'setPolicy rules.locks', 'watchMany prefixes']),
     'The response reports that it is absent; a condition would have made that a failure.': ([MISTYPED], [
         'transact then.get.key', 'transact else.get.key', 'transact then.delete.key',
         'transact else.delete.key']),

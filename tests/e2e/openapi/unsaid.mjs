@@ -86,6 +86,17 @@ const rules = {
         for (const name of has(request, 'wait') ? ['heartbeat'] : ['values', 'consistency']) drop(request, name);
     },
     streamEvents: watchSomething,
+    watchMany(request) {
+        const body = bodyOf(request);
+        if (!body.keys?.length && !body.prefixes?.length) body.prefixes = ['app/'];
+        request.body = Buffer.from(JSON.stringify(body));
+        watchSomething(request);
+        drop(request, 'prefix');
+    },
+    batch(request) {
+        request.headers['Content-Type'] = 'application/http';
+        request.body = Buffer.from(request.operation.body.content['application/http'].example);
+    },
     getPageFile(request, values, chance) {
         if (chance.often(80)) request.path.file = 'gavel.css';
     },

@@ -6,6 +6,7 @@ import signal
 from e2e.consul.agents import ConsulCluster, index_of
 from support.access import Caller, next_event
 from support.asking import await_that
+from support.cluster import Cluster
 from support.run import Run
 
 
@@ -58,3 +59,22 @@ def test_a_member_without_a_leader_ends_all_waits_except_those_that_accept_stale
         assert [each['key'] for each in json.load(stale_poll.getresponse())['events']] == ['k']
         assert json.load(stale_blocking.getresponse())[0]['ModifyIndex'] == agent.entry('c')['ModifyIndex']
         assert next_event(client.watch(watch))['key'] == 'k'
+
+
+def test_a_stream_that_follows_the_membership_ends_when_a_member_is_added(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        member, = cluster.members
+
+        def endpoints() -> str:
+            return member.ask('GET', '/livez', headers={'Known-Endpoints': '0'}).headers.get('Gavel-Endpoints', '')
+
+        await_that('it advertises itself', lambda: '://' in endpoints())
+        connection = member.connect()
+        connection.request('GET', '/v1/watch?key=k', headers={'Known-Endpoints': endpoints().split()[0]})
+        stream = connection.getresponse()
+
+        cluster.add('learner')
+        cluster.start()
+
+        await_that('the stream ends', lambda: not stream.readline(), 20)

@@ -82,7 +82,7 @@ def test_the_largest_recursive_delete_of_long_names_reaches_a_joining_member(run
             cluster.write('filler', MIB)
         put_all(member, names)
 
-        refused = call(member, 'DELETE', 'config/deep?recursive=true', status=409)
+        refused = call(member, 'DELETE', 'config/deep?recursive=true&atomic=true', status=409)
         assert (refused['code'], refused['limit']) == ('too-much-at-once', 'keys_deleted')
         call(member, 'DELETE', f'config/{names[-1]}')
         assert call(member, 'DELETE', 'config/deep?recursive=true')['deleted'] == len(names) - 1

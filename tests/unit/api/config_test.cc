@@ -147,6 +147,39 @@ TEST(KeyResource, IsNotDeletedWithMoreBelowItThanAtOnce) {
     EXPECT_EQ(desk.get("/v1/config")->json()["items"].size(), 2U);
 }
 
+TEST(KeyResource, OfALargeTreeIsDeletedInStepsUnlessTheDeleteIsAtomic) {
+    Desk desk({}, {.deleted_at_once = 3});
+    desk.gateway.raise_level();
+    for (int i = 0; i < 10; ++i) desk.gateway.put("a/" + std::to_string(i), "1");
+    const std::string target = "/v1/config/a/?recursive=true";
+    const Desk::Headers key{{"idempotency-key", "k"}};
+
+    EXPECT_EQ(desk.remove(target + "&atomic=true")->code(), "too-much-at-once");
+    EXPECT_EQ(desk.remove(target + "&dry_run=true")->json()["deleted"], 10);
+    EXPECT_EQ(desk.remove(target, key)->json()["deleted"], 10);
+    desk.gateway.put("a/new", "1");
+    EXPECT_EQ(desk.remove(target, key)->json()["deleted"], 10);
+
+    EXPECT_EQ(desk.get("/v1/config")->json()["items"].size(), 1U);
+}
+
+TEST(KeyResource, ReportsADeleteThatFailedMidwayAsInDoubtAndARetryFinishesIt) {
+    Desk desk({}, {.deleted_at_once = 3});
+    desk.gateway.raise_level();
+    for (int i = 0; i < 10; ++i) desk.gateway.put("a/" + std::to_string(i), "1");
+    const std::string target = "/v1/config/a/?recursive=true";
+    const Desk::Headers key{{"idempotency-key", "k"}};
+
+    const auto call = desk.send(Method::remove, target, "", key);
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
+    desk.take_mail();
+    desk.gateway.failure.reset();
+
+    EXPECT_EQ(call->code(), "outcome-unknown");
+    EXPECT_EQ(call->json()["deleted"], 1);
+    EXPECT_EQ(desk.remove(target, key)->json()["deleted"], 9);
+}
+
 TEST(KeyResource, IsEphemeralWhenASessionIsNamed) {
     Desk desk;
     const auto id = "s" + std::to_string(desk.gateway.open_session());

@@ -47,6 +47,11 @@ void FakeCall::hold_to_contract(const Response& response, bool with_body) const 
     }
 }
 
+void FakeCall::run_batch(std::vector<Request> given) {
+    parts = std::move(given);
+    respond({.fields = "Content-Type: application/http\r\n", .body = "HTTP/1.1 ..."});
+}
+
 nlohmann::json FakeCall::json() const { return nlohmann::json::parse(answer.value().content()); }
 
 std::string FakeCall::code() const { return json().at("code"); }

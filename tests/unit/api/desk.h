@@ -31,6 +31,7 @@ public:
     void start_stream(Response head, StreamEvents given) override;
     bool write_stream(std::shared_ptr<const std::string> piece) override;
     void end_stream() override { ended = true; }
+    void run_batch(std::vector<Request> given) override;  // It only keeps them in `parts`.
 
     // Every answer of every test is one that docs/openapi.yaml allows.
     void hold_to_contract(const Response& response, bool with_body) const;
@@ -48,6 +49,7 @@ public:
     bool takes{true};  // The client reads what it is sent.
     std::string stream{};
     StreamEvents events{};
+    std::vector<Request> parts{};
 };
 
 // An HTTP thread without a thread: the mail is taken and time passes when the test says so.

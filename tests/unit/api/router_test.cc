@@ -424,6 +424,11 @@ void see_keys_and_watches(Rounds& rounds) {
         rounds.see(desk, M::get, path + "?prefix=");
         desk.gateway.failure.reset();
     }
+    const std::string all = R"({"prefixes":[""]})";
+    for (const char* query : {"", "?since=99", "?since=1"})
+        rounds.see(desk, M::post, std::string("/v1/watch") + query, all);
+    rounds.see(desk, M::post, "/v1/watch", all, {{"content-encoding", "gzip"}});
+    rounds.see_failures(desk, M::post, "/v1/watch", all);
 
     rounds.see_failures(desk, M::get, "/v1/config");
     rounds.see_failures(desk, M::get, "/v1/config/a");
@@ -431,6 +436,18 @@ void see_keys_and_watches(Rounds& rounds) {
     rounds.see_failures(desk, M::remove, "/v1/config/a");
     rounds.see_keys(M::put, "/v1/config/a", "1");
     rounds.see_keys(M::remove, "/v1/config/a");
+}
+
+void see_batches(Rounds& rounds) {
+    const std::string part = "GET /v1/config/a HTTP/1.1\r\n\r\n";
+    std::string too_many;
+    for (int i = 0; i < 257; ++i) too_many += part;
+    Desk desk;
+    for (const auto& body : {part, too_many, std::string("GET")})
+        rounds.see(desk, Method::post, "/v1/batch", body);
+    rounds.see(desk, Method::post, "/v1/batch", part, {{"content-encoding", "gzip"}});
+    const auto share = desk.answers.take(2 * desk.options.answers_bytes_max);
+    rounds.see(desk, Method::post, "/v1/batch", part);
 }
 
 void see_transactions(Rounds& rounds) {
@@ -763,6 +780,7 @@ TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     see_sessions_and_locks(rounds);
     see_several_locks(rounds);
     see_keys_and_watches(rounds);
+    see_batches(rounds);
     see_transactions(rounds);
     see_history(rounds);
     see_schemas(rounds);

@@ -49,6 +49,8 @@ Ways native_data_ways() {
               {"/v1/watch?prefix=&since=0"},
               {"/v1/watch?locks=t/&snapshot=true"},
               {"/v1/watch?prefix=t/&wait=1m"}}},
+            {"POST /v1/watch", {{"/v1/watch?snapshot=true", R"({"prefixes":["t/"]})"}}},
+            {"POST /v1/batch", {{"", "GET /v1/config/t/key HTTP/1.1\r\n\r\n"}}},
             {"GET /v1/events", {{"/v1/events?prefix=t/&snapshot=true"}}},
             {"GET /v1/pulse", {{"/v1/pulse?key=t/key&lock=t/lock&session=@own"}}},
             {"POST /v1/sessions", {{"", R"({"name":"a session with a long name @n"})"}}},

@@ -94,9 +94,62 @@ TEST(WatchStream, SendsBookmarksAtTheRequestedHeartbeat) {
 
     EXPECT_EQ(usual->stream, "");
     EXPECT_THAT(frequent->stream, HasSubstr("event: bookmark"));
-    for (const char* invalid :
-         {"heartbeat=10ms", "heartbeat=1s&wait=1s", "consistency=linearizable"})
+    for (const char* invalid : {"heartbeat=10ms", "heartbeat=1s&wait=1s"})
         EXPECT_EQ(desk.get(std::string("/v1/watch?key=k&") + invalid)->status(), 400U) << invalid;
+}
+
+TEST(WatchStream, ThatIsLinearizableIsConfirmedAfterTheChangesOnlyWhileThereIsAQuorum) {
+    Desk desk;
+    desk.gateway.put("k", "old");
+    const auto usual = desk.get("/v1/watch?key=k");
+    const auto stream = desk.get("/v1/watch?key=k&since=0&consistency=linearizable");
+    EXPECT_THAT(stream->stream, ::testing::ContainsRegex("old.*\"confirmed_ms\":0}"));
+
+    stream->stream.clear();
+    desk.gateway.put("k", "new");
+    desk.pass(StreamConfirmer::interval);
+    EXPECT_THAT(stream->stream, ::testing::ContainsRegex("new.*\"revision\":2,\"confirmed_ms\""));
+
+    stream->stream.clear();
+    desk.gateway.failure = core::Failure{core::Failure::Kind::timed_out};
+    desk.pass(StreamConfirmer::interval);
+    EXPECT_EQ(stream->stream, "");
+
+    desk.gateway.failure.reset();
+    desk.pass(StreamConfirmer::interval);
+    EXPECT_THAT(stream->stream, HasSubstr("confirmed_ms"));
+    EXPECT_THAT(usual->stream, ::testing::Not(HasSubstr("confirmed_ms")));
+}
+
+TEST(WatchStream, ThatIsStillCatchingUpIsConfirmedOnlyAfterItsLastChange) {
+    Desk desk;
+    for (int i = 0; i < 40; ++i) desk.gateway.put("k", std::string(50'000, 'v'));
+    const auto stream = desk.get("/v1/watch?key=k&since=0&consistency=linearizable");
+    desk.pass(StreamConfirmer::interval);
+    ASSERT_THAT(stream->stream, ::testing::Not(HasSubstr("confirmed_ms")));
+
+    for (int i = 0; i < 100 && !stream->stream.contains("confirmed_ms"); ++i) {
+        stream->events.on_drained();
+        desk.take_mail();
+    }
+
+    ASSERT_TRUE(stream->stream.contains("confirmed_ms"));
+    EXPECT_LT(stream->stream.find(R"("revision":40,"key")"), stream->stream.find("confirmed_ms"));
+}
+
+TEST(WatchStream, TakesMoreNamesInABodyThanInAQuery) {
+    Desk desk;
+    nlohmann::json filter{{"keys", {"k"}}};
+    for (int i = 0; i < 10'000; ++i) filter["prefixes"].push_back(std::to_string(i) + '/');
+    const auto stream = desk.post("/v1/watch", filter.dump());
+    for (const char* key : {"9999/a", "k", "other"}) desk.gateway.put(key, "v");
+    desk.take_mail();
+
+    EXPECT_THAT(stream->stream, ::testing::ContainsRegex("9999/a.*\"key\":\"k\""));
+    EXPECT_THAT(stream->stream, ::testing::Not(HasSubstr("other")));
+    filter["prefixes"].push_back("more/");
+    for (const std::string& body : {filter.dump(), std::string("{}"), std::string(R"({"keys":[""]})")})
+        EXPECT_EQ(desk.post("/v1/watch", body)->status(), 400U);
 }
 
 }  // namespace

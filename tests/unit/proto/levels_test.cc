@@ -60,6 +60,7 @@ TEST(CodecAtLevelEight, RejectsTheAdditionsOfLevelNine) {
         DeleteKey{.key = "k", .guard = of_two},
         DeletePrefix{.key = "k", .guard = of_two},
         DeletePrefix{.key = "k/"},
+        DeletePrefix{.key = "k", .in_steps = true},
         Transact{.otherwise = {DeleteOperation{"k/", true}}},
         RollBack{.target = "k/", .is_prefix = true, .except = {"k/a", "k/b/"}},
         Transact{.guard = of_two},

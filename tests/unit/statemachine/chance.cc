@@ -138,6 +138,8 @@ void Chance::add_level_9(Entry& entry) {
         }
         if constexpr (std::is_same_v<Kind, DeletePrefix>) {
             if (percent(50)) command.key += '/';
+            command.in_steps = percent(50);
+            if (command.in_steps) command.deleted_before = prng_.below(2);
         }
         if constexpr (std::is_same_v<Kind, PinMembers>) {
             const auto letter = static_cast<char>('a' + prng_.below(4));

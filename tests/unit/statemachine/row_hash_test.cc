@@ -255,6 +255,8 @@ TEST(RowHash, DependsOnEachFieldOfARequestAndItsOutcome) {
              outcome(StaleToken{1}),
              outcome(PrefixDeleted{0}),
              outcome(PrefixDeleted{1}),
+             outcome(PartlyDeleted{0}),
+             outcome(PartlyDeleted{1}),
              outcome(TooMuch{TooMuch::What::keys_deleted}),
              outcome(TooMuch{TooMuch::What::bytes_got}),
              outcome(RolledBack{0, 0}),

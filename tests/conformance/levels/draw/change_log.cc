@@ -1,4 +1,4 @@
-// This is the hand-written script for the change log of level 9.
+// These are the hand-written scripts for the change log and the stepwise delete of level 9.
 #include <string>
 
 #include "script.h"
@@ -32,6 +32,17 @@ void print_change_log_script(FormatLevel level) {
     script.run(ErasePast{"quiet/a"});
     script.run({.command = PinMembers{}, .spares_room = true});
     write(5);
+}
+
+// A tree is deleted in steps under one idempotency key, and a late step finds the record.
+void print_stepwise_delete_script(FormatLevel level) {
+    Script script("stepwise-delete", {.deleted_at_once = 4}, 1, level);
+    for (int i = 0; i < 7; ++i) script.run(PutKey{.key = "tree/" + std::to_string(i)});
+    for (const std::uint64_t before : {0U, 2U, 4U, 2U}) {
+        script.run({.idempotency = IdempotencyKey{"delete", 1},
+                    .command = DeletePrefix{.key = "tree/", .in_steps = true, .deleted_before = before}});
+        if (before == 4) script.run(PutKey{.key = "tree/new"});
+    }
 }
 
 }  // namespace gavel::levels

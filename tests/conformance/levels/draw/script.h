@@ -73,5 +73,6 @@ void print_long_name_scripts(statemachine::FormatLevel level);
 void print_tenant_scripts(statemachine::FormatLevel level);
 // Prints the one for the change log of level 9.
 void print_change_log_script(statemachine::FormatLevel level);
+void print_stepwise_delete_script(statemachine::FormatLevel level);
 
 }  // namespace gavel::levels

@@ -362,6 +362,7 @@ void print_written_scripts(FormatLevel level) {
         print_tenant_scripts(level);
     }
     if (level >= change_log_level) print_change_log_script(level);
+    if (level >= stepwise_delete_level) print_stepwise_delete_script(level);
 }
 
 }  // namespace gavel::levels
