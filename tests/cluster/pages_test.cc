@@ -92,7 +92,7 @@ const std::vector<Untyped> untyped{
     {"docs/sign-in.md", "gavel issuer rm gitlab ", "needs the issuer for GitLab"},
     {"docs/performance.md", "cmake --preset release", "builds"},
     {"docs/performance.md", "bench/compare ", "a benchmark"},
-    {"docs/performance.md", "bench/caches", "a benchmark"},
+    {"docs/performance.md", "bench/breadth", "a benchmark"},
     {"docs/performance.md", "bench/history ", "a benchmark"},
     {"docs/performance.md", "bench/compare ", "a benchmark"},
     {"docs/performance.md", "bench/sustained freeze", "a benchmark"},

@@ -1,0 +1,1 @@
+"""The table, the jobs and the drivers of bench/breadth."""
