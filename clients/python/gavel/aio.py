@@ -19,14 +19,16 @@ from .errors import LockLost
 from .hold import Hold, LockOptions
 from .inspection import inspect_lock
 from .iteration import AsyncSteps
-from .keys import Keys, Pages, WriteOptions
+from .keys import Keys, WriteOptions
 from .lease import TTL, Lease, open_lease
 from .lock import Leadership, Lock
 from .loss import OnLost
 from .members import PATIENCE
+from .pages import Pages
 from .polling import OnContact
 from .registration import OnRegistered, Registrar
 from .replica import OnChange, OnState, Replica
+from .scheduling import Stop
 from .session import Session
 from .watch import Watch
 
@@ -280,10 +282,13 @@ class AsyncGavel:
 
     async def entries(self, prefix: str = '') -> list[Entry]:
         """Returns all keys with the prefix, at a single revision."""
-        pages, entries = Pages(self._context, prefix), []
-        while (page := await call(pages.next)) is not None:
-            entries += page
-        return entries
+        async def read(stop: Stop) -> list[Entry]:
+            pages, entries = Pages(prefix, functools.partial(self._context.members.call, stop=stop)), []
+            while (page := await pages.next()) is not None:
+                entries += page
+            return entries
+
+        return await call(read)
 
     async def history(self, key: str, *, limit: int | None = None) -> list[KeyChange]:
         """Returns the retained changes of a key, newest first."""

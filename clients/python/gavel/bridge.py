@@ -1,7 +1,10 @@
 """Connects asyncio to the background Loop, on which requests continue while the event loop is blocked."""
 import asyncio
 import contextlib
+import contextvars
 import inspect
+import weakref
+from collections import deque
 from collections.abc import Awaitable, Callable, Generator
 from concurrent.futures import Future
 from typing import Any, Generic, Protocol, TypeVar
@@ -12,16 +15,40 @@ from .scheduling import Stop, Work, background
 T = TypeVar('T')
 
 
+class _Mailbox:
+    """Hands calls from other threads to an event loop, and wakes it once for all that arrive together."""
+
+    _by_loop = weakref.WeakValueDictionary[int, '_Mailbox']()
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop, self._calls, self._is_announced = loop, deque[Callable[[], object]](), False
+
+    @classmethod
+    def of_running_loop(cls) -> '_Mailbox':
+        loop = asyncio.get_running_loop()
+        return cls._by_loop.get(id(loop)) or cls._by_loop.setdefault(id(loop), cls(loop))
+
+    def post(self, call: Callable[[], object]) -> None:
+        if self._loop.is_closed():
+            return
+        self._calls.append(call)
+        if not self._is_announced:
+            self._is_announced = True
+            with contextlib.suppress(RuntimeError):  # The event loop may be closed by then.
+                # The calls must not count as the work of a block that surrounds this caller.
+                self._loop.call_soon_threadsafe(self._deliver, context=contextvars.Context())
+
+    def _deliver(self) -> None:
+        self._is_announced = False
+        while self._calls:
+            self._calls.popleft()()
+
+
 async def finished(future: Future[T], stop: Stop | None = None,
                    undo: Callable[[T], Awaitable[object]] | None = None) -> T:
     """Returns the future's result. A cancellation sets `stop`, waits for the end, and undoes a success."""
-    loop, is_done = asyncio.get_running_loop(), asyncio.Event()
-
-    def notify(_: object) -> None:
-        with contextlib.suppress(RuntimeError):  # The event loop may be closed by then.
-            loop.call_soon_threadsafe(is_done.set)
-
-    future.add_done_callback(notify)
+    mailbox, is_done = _Mailbox.of_running_loop(), asyncio.Event()
+    future.add_done_callback(lambda _: mailbox.post(is_done.set))
     try:
         await is_done.wait()
     except asyncio.CancelledError:
@@ -53,15 +80,14 @@ class AsyncDispatcher(Dispatcher):
 
     def __init__(self) -> None:
         super().__init__()
-        self._loop = asyncio.get_running_loop()
+        self._mailbox = _Mailbox.of_running_loop()
         self._task: asyncio.Task[None] | None = None
 
     def _start(self) -> None:
         def create() -> None:
-            self._task = self._loop.create_task(self._drain_in_task())
+            self._task = asyncio.create_task(self._drain_in_task())
 
-        with contextlib.suppress(RuntimeError):  # The event loop may be closed by then.
-            self._loop.call_soon_threadsafe(create)
+        self._mailbox.post(create)
 
     async def _drain_in_task(self) -> None:
         has_more = True

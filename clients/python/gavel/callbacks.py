@@ -12,6 +12,7 @@ from typing import Any
 
 from .processes import PerProcess
 from .scheduling import Work, background
+from .workers import workers
 
 log = logging.getLogger('gavel')
 Call = Callable[[], object]
@@ -42,7 +43,7 @@ def call_safely(callback: Callable[..., object], *arguments: object) -> None:
 
 
 class Dispatcher:
-    """Makes calls one at a time and in order, on a thread that exists only while there are some."""
+    """Makes calls one at a time and in order, on a thread that it has only while there are some."""
 
     def __init__(self) -> None:
         self._mutex = threading.RLock()
@@ -64,7 +65,7 @@ class Dispatcher:
         return done
 
     def _start(self) -> None:
-        threading.Thread(target=self._drain, name='gavel-callbacks', daemon=True).start()
+        workers.get().submit(self._drain)
 
     def _drain(self) -> None:
         has_more = True

@@ -21,11 +21,12 @@ from .environment import variable
 from .hold import LockOptions
 from .inspection import inspect_lock
 from .iteration import Steps
-from .keys import Keys, Pages, WriteOptions
+from .keys import Keys, WriteOptions
 from .lease import TTL, open_lease
 from .lock import Leadership, Lock
 from .loss import OnLost
 from .members import PATIENCE
+from .pages import Pages
 from .polling import OnContact
 from .registration import OnRegistered, Registrar, Registration
 from .replica import OnChange, OnState, Replica
@@ -175,7 +176,7 @@ class Gavel:
                timeout: float | None = None) -> bool:
         """Deletes a key, and with `recursive` all keys below it. Returns False if it did not exist.
 
-        The other options are as for put()."""
+        More than 10,000 keys are deleted in several revisions. The other options are as for put()."""
         options = _write_options(if_revision, guard, author, reason)
         return run_call(lambda stop: Keys(self._context, stop, timeout).delete(key, options, recursive))
 
@@ -190,8 +191,8 @@ class Gavel:
 
     def entries(self, prefix: str = '') -> Iterator[Entry]:
         """Yields all keys with the prefix, at a single revision. They are fetched in pages."""
-        pages, stop = Pages(self._context, prefix), Stop()
-        return Steps(lambda: pages.next(stop), stop)
+        stop = Stop()
+        return Steps(Pages(prefix, functools.partial(self._context.members.call, stop=stop)).next, stop)
 
     def history(self, key: str, *, limit: int | None = None) -> list[KeyChange]:
         """Returns the retained changes of a key, newest first."""

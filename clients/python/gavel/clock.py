@@ -20,5 +20,12 @@ class Stamp:
     def __init__(self, clock: Clock) -> None:
         self._clock, self._monotonic, self._with_sleep = clock, time.monotonic(), clock()
 
+    def later(self, seconds: float) -> 'Stamp':
+        """Returns the moment that many seconds after this one, or the present if that is earlier."""
+        stamp = Stamp(self._clock)
+        stamp._monotonic = min(stamp._monotonic, self._monotonic + seconds)
+        stamp._with_sleep = min(stamp._with_sleep, self._with_sleep + seconds)
+        return stamp
+
     def age(self) -> float:
         return max(time.monotonic() - self._monotonic, self._clock() - self._with_sleep)

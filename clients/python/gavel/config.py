@@ -1,7 +1,7 @@
 """Defines the values that the client returns, and converts them from and to the HTTP API's forms."""
-import base64
+import binascii
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import ItemsView, Iterator, Mapping, ValuesView
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
@@ -135,6 +135,14 @@ class Snapshot(Mapping[str, Entry]):
     def __len__(self) -> int:
         return len(self._entries)
 
+    def items(self) -> ItemsView[str, Entry]:
+        """Returns the keys with their entries."""
+        return self._entries.items()
+
+    def values(self) -> ValuesView[Entry]:
+        """Returns the entries."""
+        return self._entries.values()
+
     @property
     def revision(self) -> int:
         """The revision at which the prefix had exactly these entries."""
@@ -150,5 +158,12 @@ def encoded(value: object) -> tuple[bytes, str]:
 
 
 def entry_of(item: Mapping[str, Any]) -> Entry:
-    return Entry(item['key'], base64.b64decode(item['value']), item['content_type'], item['revision'],
-                 item['version'])
+    """Bypasses the constructor of the frozen class, which would take most of the time of a list."""
+    entry = object.__new__(Entry)
+    fields = entry.__dict__
+    fields['key'] = item['key']
+    fields['value'] = binascii.a2b_base64(item['value'])
+    fields['content_type'] = item['content_type']
+    fields['revision'] = item['revision']
+    fields['version'] = item['version']
+    return entry

@@ -8,7 +8,7 @@ import socket
 import ssl
 import time
 from collections import defaultdict, deque
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -24,6 +24,7 @@ LONGEST_WAIT = 25.0
 # The next address of a name is dialled after this delay (RFC 8305), while the earlier dials go on.
 STAGGER, DIAL_CHECK = 0.25, 0.02
 LONGEST_HEAD = CHUNK = 1 << 16
+LONGEST_PIECE = 1 << 18
 _STATUS_LINE = re.compile(r'HTTP/1\.([01]) (\d{3})\b')
 
 
@@ -31,10 +32,16 @@ _STATUS_LINE = re.compile(r'HTTP/1\.([01]) (\d{3})\b')
 class Answer:
     status: int
     headers: dict[str, str]  # The names are in lower case.
-    body: bytes
+    body: bytes = b''
+    stream: 'Connection | None' = None  # The body is still to be read from this connection.
+    is_of_batch: bool = False  # This is the failure of a whole batch, whose parts may have been executed.
 
     def json(self) -> Any:
         return json.loads(self.body)
+
+    def discredits_member(self) -> bool:
+        """Behind a balanced address, a new connection may lead to a better member."""
+        return self.status >= 500 or self.status == 421 or self.headers.get('gavel-leader') == 'none'
 
 
 @dataclass
@@ -48,8 +55,12 @@ class Limits:
         return min(self.silence, self.deadline - time.monotonic())
 
 
-def encode_request(method: str, target: str, host: str, headers: dict[str, str], body: bytes | None) -> bytes:
-    head = f'{method} {target} HTTP/1.1\r\nHost: {host}\r\nAccept-Encoding: identity\r\n'
+def encode_request(method: str, target: str, host: str | None, headers: dict[str, str],
+                   body: bytes | None) -> bytes:
+    """A part of a batch has no host."""
+    head = f'{method} {target} HTTP/1.1\r\n'
+    if host:
+        head += f'Host: {host}\r\nAccept-Encoding: identity\r\n'
     if body is not None or method in ('PUT', 'POST'):
         head += f'Content-Length: {len(body or b"")}\r\n'
     for name, value in headers.items():
@@ -59,12 +70,28 @@ def encode_request(method: str, target: str, host: str, headers: dict[str, str],
     return f'{head}\r\n'.encode('latin-1') + (body or b'')
 
 
+def parse_head(head: str) -> tuple[Answer, bool]:
+    """Also returns whether the connection stays open after this response."""
+    first, *lines = head.split('\r\n')
+    if not (parts := _STATUS_LINE.match(first)):
+        raise ValueError('the status line is invalid')
+    headers = {}
+    for line in lines:
+        name, _, value = line.partition(':')
+        headers[name.lower()] = value.strip(' \t')
+    is_kept = parts[1] == '1' and 'close' not in headers.get('connection', '').lower()
+    return Answer(int(parts[2]), headers), is_kept
+
+
 class Connection:
     """Carries one request at a time. Every failure of the member or the network raises OSError."""
 
     def __init__(self, link: socket.socket, address: Address, tls: Tls | None) -> None:
         self.address, self.tls, self.idle_since, self._link = address, tls, 0.0, link
+        self.active_at = time.monotonic()  # Bytes were last sent or received at this time.
         self._received = bytearray()
+        self._left: float = 0  # This many bytes of the body or its current chunk are unread.
+        self._is_chunked = self._is_reusable = False
         private_sockets.add(link)
 
     def __del__(self) -> None:
@@ -141,20 +168,35 @@ class Connection:
         """A request on a connection that the member has closed would count as possibly executed."""
         return self._link.fileno() >= 0 and not poll({self._link.fileno(): False}, 0)
 
-    async def exchange(self, request: bytes, limits: Limits) -> Answer:
+    async def exchange(self, request: bytes, limits: Limits,
+                       meanwhile: Callable[[], None] | None = None) -> Answer:
+        async def whole() -> Answer:
+            answer = await self._start(request, limits, meanwhile)
+            answer.body = await self._read_all(limits)
+            return answer
+
+        return await self._guarded(whole, limits)
+
+    async def start(self, request: bytes, limits: Limits) -> Answer:
+        """Returns the response without its body, which read() or read_all() must then get."""
+        return await self._guarded(lambda: self._start(request, limits, None), limits)
+
+    async def read(self, limits: Limits) -> bytes:
+        """Returns the next piece of the body as soon as there is one, and nothing at its end."""
+        return await self._guarded(lambda: self._read_piece(limits), limits)
+
+    async def read_all(self, limits: Limits) -> bytes:
+        return await self._guarded(lambda: self._read_all(limits), limits)
+
+    async def _guarded(self, work: Callable[[], Awaitable[T]], limits: Limits) -> T:
         try:
             with limits.stop.watching(self._link):
-                is_sent = await self._send(memoryview(request), limits)
-                await limits.stop.ready(self._link, False, limits.seconds())
-                answer, is_reusable = await self._read_answer(limits)
+                return await work()
         except BaseException as error:
             self.close()
             if isinstance(error, ValueError):
                 raise ConnectionError('the response is not valid HTTP') from None
             raise
-        if self._received or not (is_sent and is_reusable):
-            self.close()
-        return answer
 
     async def _retry(self, operation: Callable[[], T], is_write: bool, limits: Limits) -> T:
         while True:
@@ -173,59 +215,76 @@ class Connection:
                 if not (sent := await self._retry(lambda: self._link.send(rest[:CHUNK]), True, limits)):
                     # A TLS socket of gevent returns 0 instead of raising SSLWantWriteError.
                     await limits.stop.ready(self._link, True, limits.seconds())
-                rest = rest[sent:]
+                rest, self.active_at = rest[sent:], time.monotonic()
         return not rest
 
-    async def _receive(self, limits: Limits) -> None:
-        if not (data := await self._retry(lambda: self._link.recv(CHUNK), False, limits)):
+    async def _receive(self, size: int, limits: Limits) -> bytes:
+        if not (data := await self._retry(lambda: self._link.recv(size), False, limits)):
             raise ConnectionAbortedError('the connection was closed')
-        self._received += data
-
-    async def _read(self, size: int, limits: Limits) -> bytes:
-        while len(self._received) < size:
-            await self._receive(limits)
-        data = bytes(memoryview(self._received)[:size])
-        del self._received[:size]
+        self.active_at = time.monotonic()
         return data
 
     async def _read_until(self, mark: bytes, limits: Limits) -> str:
         while (at := self._received.find(mark)) < 0:
             if len(self._received) > LONGEST_HEAD:
                 raise ValueError
-            await self._receive(limits)
-        return (await self._read(at + len(mark), limits))[:at].decode('latin-1')
+            self._received += await self._receive(CHUNK, limits)
+        text = self._received[:at].decode('latin-1')
+        del self._received[:at + len(mark)]
+        return text
 
-    async def _read_answer(self, limits: Limits) -> tuple[Answer, bool]:
-        """Also returns whether the connection can carry another request."""
-        first, *lines = (await self._read_until(b'\r\n\r\n', limits)).split('\r\n')
-        if not (parts := _STATUS_LINE.match(first)):
+    async def _start(self, request: bytes, limits: Limits, meanwhile: Callable[[], None] | None) -> Answer:
+        is_sent = await self._send(memoryview(request), limits)
+        if meanwhile:
+            meanwhile()
+        await limits.stop.ready(self._link, False, limits.seconds())
+        while True:
+            answer, is_kept = parse_head(await self._read_until(b'\r\n\r\n', limits))
+            if answer.status >= 200:
+                break
+        self._left, self._is_chunked = 0, False
+        if answer.status not in (204, 304):
+            if 'chunked' in answer.headers.get('transfer-encoding', '').lower():
+                self._is_chunked = True
+            elif 'content-length' in answer.headers:
+                self._left = int(answer.headers['content-length'])
+            else:
+                self._left = math.inf
+        self._is_reusable = is_sent and is_kept and self._left < math.inf
+        return answer
+
+    async def _read_all(self, limits: Limits) -> bytes:
+        pieces = []
+        while piece := await self._read_piece(limits):
+            pieces.append(piece)
+        return b''.join(pieces)
+
+    async def _read_piece(self, limits: Limits) -> bytes:
+        if self._is_chunked and not self._left:
+            await self._start_chunk(limits)
+        if self._left < 0:
             raise ValueError
-        if (status := int(parts[2])) < 200:
-            return await self._read_answer(limits)
-        headers = {name.lower(): value.strip(' \t')
-                   for name, _, value in (line.partition(':') for line in lines)}
-        is_reusable = parts[1] == '1' and 'close' not in headers.get('connection', '').lower()
-        if status in (204, 304):
-            body = b''
-        elif 'chunked' in headers.get('transfer-encoding', '').lower():
-            body = await self._read_chunks(limits)
-        elif 'content-length' in headers:
-            body = await self._read(int(headers['content-length']), limits)
-        else:
-            with contextlib.suppress(ConnectionAbortedError):
-                while True:
-                    await self._receive(limits)
-            body, is_reusable = bytes(self._received), False
-        return Answer(status, headers, body), is_reusable
+        piece = b''
+        if size := int(min(self._left, LONGEST_PIECE)):
+            try:
+                piece = bytes(self._received[:size]) or await self._receive(size, limits)
+            except ConnectionAbortedError:
+                if self._left < math.inf:
+                    raise
+            del self._received[:size]
+            self._left -= len(piece)
+        if not piece and (self._received or not self._is_reusable):
+            self.close()
+        return piece
 
-    async def _read_chunks(self, limits: Limits) -> bytes:
-        chunks = []
-        while size := int((await self._read_until(b'\r\n', limits)).partition(';')[0], 16):
-            chunks.append(await self._read(size, limits))
-            await self._read(2, limits)
-        while await self._read_until(b'\r\n', limits):
-            pass  # These are trailers.
-        return b''.join(chunks)
+    async def _start_chunk(self, limits: Limits) -> None:
+        # An empty line is the end of the previous chunk.
+        line = await self._read_until(b'\r\n', limits) or await self._read_until(b'\r\n', limits)
+        self._left = int(line.partition(';')[0], 16)
+        if not self._left:
+            self._is_chunked = False
+            while await self._read_until(b'\r\n', limits):
+                pass  # These are trailers.
 
 
 class Pool:

@@ -5,6 +5,7 @@ import socket
 from .clock import Clock
 from .credentials import Credentials
 from .directory import Directory
+from .feed import Feed
 from .members import Members
 from .processes import PerProcess
 from .sequencer import Sequencer
@@ -20,10 +21,11 @@ class Context:
         self.directory, self.enclosing_sessions = directory, enclosing_sessions
         self.clock, self.author, self._session_name = clock, author, session_name
         sign_in = SignIn(credentials, clock) if credentials.jwt_file else None
-        self.members = Members(directory, directory.requests, credentials, sign_in, share=16)
+        self.members = members = Members(directory, directory.requests, credentials, sign_in, share=16)
         # Other requests cannot move the keep-alives back to a failed member.
         self.keep_alives = Members(directory, directory.keep_alives, credentials, sign_in, share=32,
                                    is_urgent=True)
+        self.feed = PerProcess(lambda: Feed(members, clock))
         self.polls = PerProcess(lambda: Slots(share_of_files(4)))
         self.waiters = PerProcess(Waiters)
         self.sequencer = Sequencer(self.members, clock)

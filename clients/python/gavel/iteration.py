@@ -10,6 +10,10 @@ from .scheduling import Stop, Work, run_call
 T = TypeVar('T')
 
 
+async def _nothing() -> None:
+    return None
+
+
 class Steps(Iterator[T]):
     """Ends when `stop` is set, or when `fetch` returns None."""
 
@@ -17,6 +21,8 @@ class Steps(Iterator[T]):
         self._fetch, self._stop, self._ready = fetch, stop, deque[T]()
 
     def __next__(self) -> T:
+        if self._ready and not self._stop.is_set():
+            return self._ready.popleft()
         try:
             self._stop.as_open_call(Stop.check, self._stop)
             while not self._ready:
@@ -29,6 +35,7 @@ class Steps(Iterator[T]):
 
     def close(self) -> None:
         self._stop.set()
+        self._fetch = _nothing  # A watch leaves the feed when it is dropped.
 
 
 class AsyncSteps(AsyncIterator[T]):
@@ -55,7 +62,7 @@ class AsyncSteps(AsyncIterator[T]):
         return self._ready.popleft()
 
     async def aclose(self) -> None:
-        self._is_closed = True
+        self._is_closed, self._fetch = True, None
 
     async def _fill(self, fetch: Callable[[], Work[list[T]]]) -> None:
         """Keeps the steps even if the caller is cancelled at the same time."""

@@ -1,6 +1,7 @@
 """Reads and writes keys. A retried write is applied at most once."""
 import base64
 import contextlib
+import json
 import math
 import time
 from collections.abc import Mapping, Sequence
@@ -13,11 +14,10 @@ from .arguments import validate_flag, validate_seconds
 from .config import Entry, KeyChange, Outcome, encoded, entry_of
 from .connection import Answer
 from .context import Context
-from .endpoints import Endpoint
 from .errors import GavelError
 from .hold import Hold
 from .members import PATIENCE
-from .request import Request, with_json
+from .request import Request
 from .scheduling import Stop
 
 Parts = Sequence[Mapping[str, Any]]
@@ -28,27 +28,36 @@ def key_target(key: str) -> str:
     return f'/v1/config/{quote(key)}'
 
 
-def page_request(prefix: str, cursor: str | None, member: Endpoint | None) -> Request:
-    """Only the member that served the previous page keeps the list's revision readable."""
-    target = f'/v1/config?prefix={quote(prefix)}&values=base64&limit=500'
-    return Request('GET', f'{target}&cursor={quote(cursor)}' if cursor else target, member=member)
-
-
 def entry_from(key: str, answer: Answer) -> Entry:
     return Entry(key, answer.body, answer.headers['content-type'], int(answer.headers['etag'].strip('W/"')),
                  int(answer.headers['gavel-version']))
 
 
-def _encoded_part(part: Mapping[str, Any]) -> dict[str, Any]:
-    if 'put' in part:
-        return {**part, 'put': _encoded_part(part['put'])}
-    if 'value' not in part:
-        return dict(part)
+def _encode_part(part: Mapping[str, Any], pieces: list[bytes]) -> None:
+    """Appends the JSON of a part. A value in base64 needs no escapes, so it bypasses the encoder."""
+    name = 'put' if 'put' in part else 'value'
+    if name not in part:
+        return pieces.append(json.dumps(dict(part)).encode())
+    others = {key: value for key, value in part.items() if key != name}
+    if name == 'put':
+        pieces.append(f'{json.dumps(others)[:-1]},"put":'.encode() if others else b'{"put":')
+        _encode_part(part['put'], pieces)
+        return pieces.append(b'}')
     if 'encoding' in part:
         raise ValueError('the encoding field is not supported: pass the value as bytes')
     body, content_type = encoded(part['value'])
-    return {'content_type': content_type, **part, 'value': base64.b64encode(body).decode(),
-            'encoding': 'base64'}
+    fields = json.dumps({'content_type': content_type, **others, 'encoding': 'base64'})
+    pieces += f'{fields[:-1]},"value":"'.encode(), base64.b64encode(body), b'"}'
+
+
+def _transaction_body(conditions: Parts, then: Parts, otherwise: Parts) -> bytes:
+    pieces: list[bytes] = []
+    for opening, parts in ((b'{"if":[', conditions), (b'],"then":[', then), (b'],"else":[', otherwise)):
+        pieces.append(opening)
+        for index, part in enumerate(parts):
+            pieces.append(b',' if index else b'')
+            _encode_part(part, pieces)
+    return b''.join([*pieces, b']}'])
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -57,23 +66,6 @@ class WriteOptions:
     guard: Hold | None = None
     author: str | None = None
     reason: str | None = None
-
-
-class Pages:
-    """Reads the keys with a prefix, at a single revision."""
-
-    def __init__(self, context: Context, prefix: str) -> None:
-        self._members, self._prefix = context.members, prefix
-        self._request: Request | None = page_request(prefix, None, None)
-
-    async def next(self, stop: Stop) -> list[Entry] | None:
-        """Returns None after the last page."""
-        if not (request := self._request):
-            return None
-        page = (await self._members.call(request, stop=stop)).json()
-        cursor = page.get('next_cursor')
-        self._request = page_request(self._prefix, cursor, request.member) if cursor else None
-        return [entry_of(item) for item in page['items']]
 
 
 class Keys:
@@ -86,7 +78,7 @@ class Keys:
 
     async def get(self, key: str) -> Entry | None:
         try:
-            return entry_from(key, await self.read(key_target(key)))
+            return entry_from(key, await self.read(key_target(key), may_batch=True))
         except GavelError as error:
             if error.code == 'key-not-found':
                 return None
@@ -99,7 +91,7 @@ class Keys:
             session = session or term.lease.id  # Otherwise the key would outlive the leader's term.
         body, own_type = encoded(value)
         request = Request('PUT', key_target(key) + (f'?session={session}' if session else ''), body,
-                          {'Content-Type': content_type or own_type})
+                          {'Content-Type': content_type or own_type}, may_batch=True)
         request.headers['Keep-Type'] = 'false' if content_type else 'true'
         revision = int((await self._write(request, options))['revision'])
         if term:
@@ -109,8 +101,8 @@ class Keys:
     async def delete(self, key: str, options: WriteOptions, recursive: bool) -> bool:
         validate_flag('recursive', recursive)
         try:
-            await self._write(Request('DELETE', key_target(key) + ('?recursive=true' if recursive else '')),
-                              options)
+            await self._write(Request('DELETE', key_target(key) + ('?recursive=true' if recursive else ''),
+                                      may_batch=not recursive), options)
         except GavelError as error:
             if error.code == 'key-not-found':
                 return False
@@ -119,9 +111,9 @@ class Keys:
 
     async def transact(self, conditions: Parts, then: Parts, otherwise: Parts,
                        options: WriteOptions) -> Outcome:
-        parts = {'if': conditions, 'then': then, 'else': otherwise}
-        document = {name: [_encoded_part(each) for each in part] for name, part in parts.items()}
-        request = with_json('POST', '/v1/transactions?values=base64', document)
+        body = _transaction_body(conditions, then, otherwise)
+        request = Request('POST', '/v1/transactions?values=base64', body, may_batch=True)
+        request.headers['Content-Type'] = 'application/json'
         if puts := [each['put'] for each in (*then, *otherwise) if 'put' in each]:
             keeps = ('false' if 'content_type' in put else 'true' for put in puts)
             request.headers['Keep-Type'] = ','.join(keeps)
@@ -155,8 +147,8 @@ class Keys:
                 raise
         return changes
 
-    async def read(self, target: str) -> Answer:
-        request = Request('GET', target, deadline=self._deadline)
+    async def read(self, target: str, may_batch: bool = False) -> Answer:
+        request = Request('GET', target, deadline=self._deadline, may_batch=may_batch)
         return await self._context.members.call(request, self._patience(), stop=self._stop)
 
     async def _get_at(self, key: str, revision: int) -> Entry:

@@ -26,6 +26,8 @@ DUE, JEOPARDY, LOST, EXIT = 1 / 3, 1 / 2, 3 / 4, 9 / 10
 TTL = 15.0
 # A removed member announces its successors for only a few seconds, so a keep-alive must come by in that time.
 LONGEST_INTERVAL = 5.0
+# A keep-alive may be early by this fraction of its interval.
+GATHERING = 1 / 20
 # A block has this long to unwind if its lock may already have passed on.
 UNWIND = 1.0
 TIDY_PATIENCE = 2.0
@@ -246,10 +248,13 @@ class Lease:
         interval, is_retry = min(DUE * self.ttl, LONGEST_INTERVAL), False
         with contextlib.suppress(Cancelled):
             while True:
-                # A timer does not advance while the machine is suspended.
-                await self._keeping.pause(min(interval - self._confirmed.age(), 1))
-                if self._confirmed.age() < interval:
+                # Keep-alives that are due at about the same time go together, a little early, as one batch.
+                now = time.monotonic()
+                due = now + interval - self._confirmed.age()
+                if (left := due - due % (GATHERING * interval) - now) > 0:
+                    await self._keeping.pause(min(left, _until_next_check()))
                     continue
+                self._keeping.check()
                 limit = self._retry_limit(interval) if is_retry else self.attempt_limit()
                 if is_retry := not await self._renew(limit):
                     await self._keeping.pause(min(self.ttl / 60, 0.5))
@@ -263,7 +268,7 @@ class Lease:
 
     async def _renew(self, limit: float) -> bool:
         members = self.context.keep_alives
-        request = Request('POST', f'/v1/sessions/{self.id}/keepalive', is_taken_back=True)
+        request = Request('POST', f'/v1/sessions/{self.id}/keepalive', is_taken_back=True, may_batch=True)
         try:
             with await members.slots.get().take(self._keeping):
                 sent = Stamp(self.context.clock)
@@ -315,7 +320,7 @@ class Lease:
                               self.id)
             was_in_jeopardy = age >= JEOPARDY
             ahead = [(mark - age) * self.ttl for mark in (JEOPARDY, LOST) if mark > age]
-            await self._watching.pause(min(1.0, due, *ahead))
+            await self._watching.pause(min(_until_next_check(), due, *ahead))
 
 
 async def open_lease(context: Context, ttl: float, patience: float, stop: Stop, *, lock_delay: float = 0,
@@ -359,6 +364,11 @@ async def open_by_acquire(context: Context, request: Request, ttl: float, patien
     lease = lease_of(answer)
     await lease.start(request.member)
     return lease, None if answer.status == 202 else int(answer.json()['token'])
+
+
+def _until_next_check() -> float:
+    """Timers stop while the machine is suspended, so all leases look at the clock together every second."""
+    return 1 - time.monotonic() % 1
 
 
 def _attempt_limit(ttl: float) -> float:

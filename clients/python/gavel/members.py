@@ -6,6 +6,7 @@ import time
 from collections import defaultdict
 from typing import Any
 
+from .batching import Batcher
 from .connection import LONGEST_WAIT, Answer, Connection, Limits, Pool, encode_request
 from .credentials import Credentials
 from .directory import Directory
@@ -14,7 +15,7 @@ from .errors import Cancelled, Conflict, GavelError, LockLost, Unavailable
 from .processes import PerProcess
 from .request import ATTEMPT, CONNECT, Request
 from .revocation import Tls
-from .scheduling import Stop, keeper
+from .scheduling import Stop, background, is_on_loop, keeper
 from .sign_in import SignIn
 from .slots import Slots, share_of_files
 
@@ -49,7 +50,7 @@ def as_final(failure: GavelError) -> GavelError:
 
 
 class Members:
-    """Sends requests to the members. It is thread-safe, because each request has its own connection."""
+    """Sends requests to the members. It is thread-safe, because each thread has its own connections."""
 
     def __init__(self, directory: Directory, pool: Pool, credentials: Credentials, sign_in: SignIn | None,
                  share: int, is_urgent: bool = False) -> None:
@@ -61,6 +62,8 @@ class Members:
         self._directory, self._pool, self._credentials, self._sign_in = directory, pool, credentials, sign_in
         self.slots = PerProcess(lambda: Slots(share_of_files(share)))
         self._dials = PerProcess(lambda: defaultdict[Endpoint, Slots](lambda: Slots(DIALS)))
+        loop = keeper if is_urgent else background
+        self._batcher = PerProcess(lambda: Batcher(loop.get(), self._acquire, self._release))
         # This is the highest Gavel-Revision received. A race may leave it lower, which is safe.
         self.revision = 0
         self.current = directory.endpoints[0]  # This member gets new requests.
@@ -94,6 +97,17 @@ class Members:
         if self._sign_in:
             return await self._sign_in.attempt(self._send, request, limit, stop)
         return await self._send(request, limit, stop)
+
+    async def read(self, request: Request, stream: Connection, limits: Limits) -> bytes:
+        """Returns the next piece of a streamed response, or nothing at its end."""
+        began = time.monotonic()
+        try:
+            return await stream.read(limits)
+        except OSError as error:
+            limits.stop.check()
+            at, request.began = request.member or self.current, began
+            self._leave(at, request, has_failed=True)
+            raise Unavailable('unreachable', f'{at.url}: {error!r}') from error
 
     def longest_wait(self) -> float:
         """Returns the seconds after which a waiter must renew its request."""
@@ -177,32 +191,54 @@ class Members:
 
     async def _exchange(self, at: Endpoint, request: Request, token: str | None,
                         limits: Limits) -> tuple[Answer, Tls | None]:
-        headers = {**request.headers, **self._directory.headers()}
-        if token:
-            headers['Authorization'] = f'Bearer {token}'
-        message = encode_request(request.method, request.target, at.authority, headers, request.body)
-        connection = self._take_idle(at)
-        if not connection:
-            connecting = Limits(min(limits.silence, request.connect_limit), limits.stop, limits.deadline)
-            with await self._dials.get()[at].take(limits.stop, time.monotonic() + connecting.seconds()):
-                connection = self._take_idle(at) or await self._connect(at, connecting)
-        request.address = connection.address
-        request.attempts += 1
-        began = time.monotonic()
-        answer = await connection.exchange(message, limits)
-        request.took = time.monotonic() - began
-        if answer.status >= 500 or answer.status == 421 or answer.headers.get('gavel-leader') == 'none':
-            connection.close()
-        else:
-            self._pool.put(at, connection)
+        shared = self._directory.headers()
+        if authorization := f'Bearer {token}' if token else request.headers.get('Authorization'):
+            shared['Authorization'] = authorization
+        batched = None
+        if request.may_batch and is_on_loop():
+            batched = await self._batcher.get().exchange(at, request, shared, limits)
+        answer, connection = batched or await self._exchange_singly(at, request, shared, limits)
         # After any 5xx but a member's own 503, the request may have been executed.
-        if 400 <= answer.status < 500 or (answer.status == 503 and 'gavel-revision' in answer.headers):
+        is_own_503 = answer.status == 503 and 'gavel-revision' in answer.headers and not answer.is_of_batch
+        if 400 <= answer.status < 500 or is_own_503:
             request.rejections += 1
         self._directory.learn(at, answer)
         with contextlib.suppress(ValueError):
             request.revision = int(answer.headers.get('gavel-revision', ''))
             self.revision = max(self.revision, request.revision)
         return answer, connection.tls
+
+    async def _exchange_singly(self, at: Endpoint, request: Request, shared: dict[str, str],
+                               limits: Limits) -> tuple[Answer, Connection]:
+        message = encode_request(request.method, request.target, at.authority, request.headers | shared,
+                                 request.body)
+        connection = await self._acquire(at, request.connect_limit, limits)
+        request.address = connection.address
+        request.attempts += 1
+        request.sent_at = time.monotonic()
+        if not request.is_stream:
+            answer = await connection.exchange(message, limits, request.meanwhile)
+        elif (answer := await connection.start(message, limits)).status == 200:
+            answer.stream = connection
+        else:
+            answer.body = await connection.read_all(limits)
+        request.took = time.monotonic() - request.sent_at
+        if not answer.stream:
+            self._release(at, connection, not answer.discredits_member())
+        return answer, connection
+
+    async def _acquire(self, at: Endpoint, connect_limit: float, limits: Limits) -> Connection:
+        if connection := self._take_idle(at):
+            return connection
+        connecting = Limits(min(limits.silence, connect_limit), limits.stop, limits.deadline)
+        with await self._dials.get()[at].take(limits.stop, time.monotonic() + connecting.seconds()):
+            return self._take_idle(at) or await self._connect(at, connecting)
+
+    def _release(self, at: Endpoint, connection: Connection, is_healthy: bool) -> None:
+        if is_healthy:
+            self._pool.put(at, connection)
+        else:
+            connection.close()
 
     def _take_idle(self, at: Endpoint) -> Connection | None:
         while (connection := self._pool.take(at)) and self._credentials.is_outdated(connection.tls):

@@ -46,7 +46,8 @@ class Poller:
         end = began + patience
         # The start of a watch does not queue behind the long polls of others.
         slots = polls if wait else members.slots.get()
-        self.failure = None
+        if self._has_contact:
+            self.failure = None
         while True:
             for _ in members.endpoints:
                 try:
@@ -60,7 +61,7 @@ class Poller:
                     self.failure = None  # An earlier member's failure must not hide a denial.
                     raise
                 if time.monotonic() - began >= OUTAGE:
-                    self._report(self.failure)
+                    self.report(self.failure)
                 if time.monotonic() >= end:
                     raise as_final(self.failure)
                 slots, wait = polls, 0  # The next member shows at once whether it works.
@@ -76,11 +77,12 @@ class Poller:
         answer = await self._context.members.attempt(request, limit, self._stop)
         if request.took < wait + SILENCE / 2:
             self._silence = SILENCE
-        self.failure = None
-        self._report(None)
+        self.report(None)
         return Reply(request, answer, sent)
 
-    def _report(self, failure: GavelError | None) -> None:
+    def report(self, failure: GavelError | None) -> None:
+        """Records that contact is lost, or with None that a member has responded."""
+        self.failure = failure
         if self._has_contact == (failure is None):
             return
         self._has_contact = failure is None

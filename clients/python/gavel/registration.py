@@ -153,7 +153,7 @@ class Registrar:
     async def _follow(self) -> None:
         """Has the key put again when another client changes it. Without the right to read it, it cannot."""
         watch = KeyWatch(self._context, self._key, self._following, patience=math.inf, logs_outages=False)
-        with contextlib.suppress(Cancelled):
+        with contextlib.suppress(Cancelled), contextlib.closing(watch):
             while True:
                 try:
                     latest = (await watch.steps())[-1]

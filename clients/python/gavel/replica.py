@@ -38,16 +38,18 @@ class Replica:
 
     def __init__(self, context: Context, prefix: str, on_change: OnChange | None, on_state: OnState | None,
                  file: str | os.PathLike[str] | None, dispatcher: Callable[[], Dispatcher]) -> None:
-        self.contents = Contents()
         self._prefix, self._on_change, self._on_state, self._pid = prefix, on_change, on_state, os.getpid()
         self._file = None if file is None else CacheFile(file, prefix)
         # States have their own dispatcher, because a blocked on_change is one cause of `stale`.
         self._changes, self._states = dispatcher(), dispatcher()
         self._following, self._monitoring, self._saving = Stop(), Stop(), Stop()
-        self._watch = Watch(context, prefix, self._following, patience=math.inf, is_for_cache=True,
-                            logs_outages=False)
+        self._watch = watch = Watch(context, prefix, self._following, patience=math.inf, is_for_cache=True,
+                                    logs_outages=False)
+        self.contents = Contents(lambda: watch.applied().revision)
+        self._feed = context.feed.get()
         self._first_load: Future[None] = Future()
         self._is_open = self._is_stopped = self._is_loaded = self._has_unsaved_changes = False
+        self._is_monitor_idle = False
         self._covers: Stamp | None = None
         self._failure: GavelError | None = None
         self._waiters: set[Stop] = set()
@@ -83,7 +85,7 @@ class Replica:
                 if stored is None or (isinstance(error, GavelError) and error.status == 400):
                     raise as_final(self._cause() or Unavailable(
                         'unreachable', f'the prefix {self._prefix!r} was not loaded in time')) from None
-                self.contents.apply(stored.revision, self.contents.difference(stored))
+                self.contents.replace(stored.revision, dict(stored.items()))
             self._is_open = True
             self._report_state()
             in_background(self._monitor())
@@ -103,13 +105,14 @@ class Replica:
             return None
         self._stop()
         if self._file and self._is_loaded:
-            return in_thread(functools.partial(self._file.save, self.contents.snapshot, is_last=True))
+            return in_thread(functools.partial(self._file.save, self.contents.take_unsaved, is_last=True))
         return None
 
     async def wait_for(self, revision: int, timeout: float | None, stop: Stop) -> None:
         validate_seconds('timeout', timeout, is_optional=True)
         end = time.monotonic() + (math.inf if timeout is None else timeout)
         self._waiters.add(stop)
+        self._feed.waiters.add(stop)
         try:
             # The revision of a file may belong to another cluster.
             while not self._is_loaded or self.contents.revision < revision:
@@ -123,8 +126,10 @@ class Replica:
                 await stop.pause(end - time.monotonic())
         finally:
             self._waiters.discard(stop)
+            self._feed.waiters.discard(stop)
 
     def _stop(self) -> None:
+        self.contents.freeze()
         self._is_stopped = True
         for stop in (self._following, self._monitoring, self._saving):
             stop.set()
@@ -133,7 +138,8 @@ class Replica:
 
     def _freshness(self) -> float:
         """Returns the seconds for which the contents stay ready."""
-        return FRESHNESS - self._covers.age() if self._covers else 0
+        moments = self._watch.applied().covers, self._covers
+        return max((FRESHNESS - each.age() for each in moments if each), default=0)
 
     def _cause(self) -> GavelError | None:
         return _inherited() if self._is_inherited() else self._watch.poller.failure or self._failure
@@ -147,8 +153,8 @@ class Replica:
 
     async def _follow(self) -> None:
         pause = 0.05
-        with contextlib.suppress(Cancelled):
-            while True:
+        with contextlib.suppress(Cancelled), contextlib.closing(self._watch):
+            while not self._is_stopped:
                 try:
                     batch = await self._watch.next()
                 except (GavelError, ValueError, LookupError) as error:
@@ -169,37 +175,54 @@ class Replica:
 
     async def _accept(self, batch: Batch) -> None:
         calls = self._apply(batch)
-        if self._on_change and self._is_open and batch.revisions:
+        has_calls = self._on_change and self._is_open and (batch.revisions or batch.reset)
+        if self._is_monitor_idle and (has_calls or not self._watch.is_fed()):
+            self._monitoring.wake()
+        if has_calls:
             await self._following.result(self._changes.submit(calls))
         else:
             for _ in calls:
                 pass
-        if batch.covers:
-            self._report_state()  # The monitor may not have run since the contents became stale.
-            self._covers = batch.covers
-            self._report_state()
+        if covers := batch.progress.covers:
+            self._record_covers(covers)
         if not self._first_load.done():
             self._first_load.set_result(None)
 
+    def _record_covers(self, covers: Stamp) -> None:
+        if self._is_monitor_idle:  # The state is `ready`, and stays so.
+            self._covers = covers
+        elif not self._covers or covers.age() < self._covers.age():
+            self._report_state()  # The monitor may not have run since the contents became stale.
+            self._covers = covers
+            self._report_state()
+
     def _apply(self, batch: Batch) -> Iterator[Call]:
         """Applies one revision at a time, and yields the call of on_change after each."""
-        steps = [(each.number, each.changes) for each in batch.revisions]
-        if batch.reset:
-            entries = {each.key: each.entry for _, page in steps for each in page if each.entry}
-            steps = [(batch.revision, self.contents.difference(entries))]
-        elif batch.revision > self.contents.revision:
-            steps.append((batch.revision, []))
-        for revision, changes in steps:
+        last, on_change = batch.progress.revision, self._on_change if self._is_open else None
+        if batch.reset and not self._is_stopped:
+            entries = {each.key: each for page in batch.pages for each in page}
+            changes = self.contents.difference(entries) if on_change else []
+            self.contents.replace(last, entries)
+            self._record_change()
+            if changes and on_change:
+                yield functools.partial(on_change, changes, last)
+        for each in batch.revisions:
             if self._is_stopped:
                 return
-            self.contents.apply(revision, changes)
-            self._is_loaded = True
+            self.contents.apply(each.number, each.changes)
+            self._record_change()
+            if on_change:
+                yield functools.partial(on_change, each.changes, each.number)
+        if not self._is_stopped:
+            self.contents.apply(last, ())
             self._wake_waiters()
-            if (changes or batch.reset) and not self._has_unsaved_changes:
-                self._has_unsaved_changes = True
-                self._saving.wake()
-            if changes and self._on_change:
-                yield functools.partial(self._on_change, changes, revision)
+
+    def _record_change(self) -> None:
+        self._is_loaded = True
+        self._wake_waiters()
+        if not self._has_unsaved_changes:
+            self._has_unsaved_changes = True
+            self._saving.wake()
 
     def _report_state(self) -> None:
         with self._mutex:
@@ -213,17 +236,24 @@ class Replica:
                       self._cause() or 'no recent response of the cluster has been applied')
 
     async def _monitor(self) -> None:
+        """Reports when the contents become stale. While the feed vouches for them, it needs no timer."""
         with contextlib.suppress(Cancelled):
             while True:
                 left = self._freshness()
                 self._report_state()
+                self._is_monitor_idle = left > 0 and self._watch.is_vouched_for()
                 # A timer does not advance while the machine is suspended.
-                await self._monitoring.pause(min(left, 1) if left > 0 else 1)
+                seconds = math.inf if self._is_monitor_idle else min(left, 1) if left > 0 else 1
+                self._feed.monitors.add(self._monitoring)
+                try:
+                    await self._monitoring.pause(seconds)
+                finally:
+                    self._feed.monitors.discard(self._monitoring)
 
     async def _save(self, file: CacheFile, stop: Stop) -> None:
         if self._has_unsaved_changes:
             self._has_unsaved_changes = False
-            if not await stop.result(in_thread(lambda: file.save(self.contents.snapshot))):
+            if not await stop.result(in_thread(lambda: file.save(self.contents.take_unsaved))):
                 self._has_unsaved_changes = True
 
     async def _keep_saving(self, file: CacheFile) -> None:

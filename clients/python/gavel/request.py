@@ -1,6 +1,7 @@
 """Describes one request to the cluster, with the state of its attempts."""
 import json
 import math
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from .endpoints import Address, Endpoint
@@ -23,11 +24,15 @@ class Request:
     # The client abandons this request early, so the lack of a response says nothing about the member.
     is_brief: bool = False
     is_queued: bool = False  # A healthy member may be silent for as long as this request is open.
+    may_batch: bool = False  # It does not wait at the member, and may share a connection with others.
+    is_stream: bool = False  # The caller reads the body of a successful response from Answer.stream.
+    meanwhile: Callable[[], None] | None = None  # This runs between each sending and its response.
     member: Endpoint | None = None  # This member gets the next attempt. It is the one that responded last.
     address: Address | None = None  # The latest attempt was sent to this address, if it was sent.
     attempts: int = 0  # This many attempts may have reached a member.
     rejections: int = 0  # This many attempts certainly were not executed.
     began: float = 0  # This is the monotonic time at which the latest attempt began.
+    sent_at: float = 0  # At this monotonic time, it had a connection.
     took: float = 0  # This is the duration of the attempt that got a response.
     revision: int = 0  # This is the Gavel-Revision of the latest response.
 

@@ -249,6 +249,11 @@ class _Wait:
         return (yield self)
 
 
+async def next_turn() -> None:
+    """Lets the other coroutines of the Loop that are ready now run first."""
+    await _Wait(time.monotonic())
+
+
 class Loop:
     """Runs coroutines on one thread, which exists only while it has some. It is thread-safe."""
 
@@ -341,7 +346,7 @@ class Loop:
             heapq.heappush(self._timers, (following.end, next(self._numbers), following))
         if following.stop:
             following.stop.wake_with(lambda: self._wake(following))
-        else:
+        elif following.descriptor >= 0:
             self._sockets[following.descriptor] = following
 
 

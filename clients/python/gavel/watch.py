@@ -1,35 +1,42 @@
 """Follows the changes of a prefix or of one key."""
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import quote
 
-from .clock import Stamp, duration
-from .config import Change, Reset, Revision, entry_of
+from .clock import duration
+from .config import Change, Entry, Reset, Revision, entry_of
+from .connection import Answer
 from .context import Context
-from .errors import GavelError
-from .keys import entry_from, key_target, page_request
+from .errors import Cancelled, GavelError
+from .feed import Feed
+from .keys import entry_from, key_target
 from .members import PATIENCE
+from .pages import Pages
 from .polling import OnContact, Poller, Reply
 from .request import Request
 from .scheduling import Stop
+from .subscription import Filter, Progress, Subscription
 
 POLL = 1.5
 
 
 @dataclass
 class Batch:
-    """Holds a whole snapshot, which has a `reset`, or the result of one poll."""
-    reset: Reset | None
+    """Holds a whole snapshot, which has a `reset` and `pages`, or the next revisions."""
     revisions: list[Revision]
-    revision: int  # The watch has reached this revision.
-    covers: Stamp | None  # It has seen every write that was completed before this moment.
+    progress: Progress
+    reset: Reset | None = None
+    pages: list[list[Entry]] = field(default_factory=list)
 
 
 class Watch:
-    """Follows a prefix. One coroutine uses it at a time."""
+    """Follows a prefix. One coroutine uses it at a time.
 
-    _PARAMETER = 'prefix'
+    It loads its snapshot and catches up with requests of its own. Then the client's feed serves it."""
+
+    _IS_KEY = False
+    _joined: tuple[Feed, Subscription] | None = None
 
     def __init__(self, context: Context, name: str, stop: Stop, *, since: str | None = None,
                  on_contact: OnContact | None = None, patience: float = PATIENCE,
@@ -41,17 +48,50 @@ class Watch:
         self._context, self._name, self._stop, self._is_for_cache = context, name, stop, is_for_cache
         self._position, self._reason = since, 'start'
         self._patience = patience
-        self._is_current = False
+        self._is_current = self._may_join = False
+
+    def __del__(self) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Leaves the feed. A later call of next() continues with a poll."""
+        if joined := self._joined:
+            joined[0].leave(joined[1])
+
+    def applied(self) -> Progress:
+        """Returns how far the batches before the running call of next() are known to reach, because the feed
+        has had no change since. Any thread may call it."""
+        return joined[1].applied() if (joined := self._joined) else Progress(0, None)
+
+    def is_vouched_for(self) -> bool:
+        return self._joined is not None and self._joined[0].vouches_for(self._joined[1])
+
+    def is_fed(self) -> bool:
+        return self._joined is not None and not self._joined[1].has_ended
 
     async def steps(self) -> list[Reset | Revision]:
         """Waits for a snapshot or for changes."""
         while True:
             batch = await self.next()
+            if batch.reset:
+                number = batch.progress.revision
+                return [batch.reset, *(Revision(number, self._changes_of(page),
+                                                self._position if page is batch.pages[-1] else None)
+                                       for page in batch.pages)]
             if batch.revisions:
-                return [batch.reset, *batch.revisions] if batch.reset else [*batch.revisions]
+                return [*batch.revisions]
 
     async def next(self) -> Batch:
-        """Returns after one poll or snapshot. It may be called again after an error."""
+        """Returns after one poll, snapshot or delivery. It may be called again after an error."""
+        self._stop.check()
+        if self._may_join and self._position:
+            # Only now has the caller applied the poll, whose position the subscription reports as reached.
+            self._may_join, feed = False, self._context.feed.get()
+            if subscription := feed.join(Filter(self._name, self._IS_KEY), self._position, self._stop):
+                self._joined = feed, subscription
+        if self._joined and self._is_current:
+            return await self._receive(*self._joined)
+        self._joined = None
         pause = 0.0
         while True:
             try:
@@ -64,15 +104,32 @@ class Watch:
             await self._stop.pause(pause)
             pause = min(2 * pause + 0.05, 1)
 
+    async def _receive(self, feed: Feed, subscription: Subscription) -> Batch:
+        subscription.acknowledge()
+        while True:
+            revisions, progress, contacts, is_last = subscription.take()
+            self._position = f'{progress.revision}.{subscription.history}'
+            self._is_current = not (is_last or feed.is_inherited())
+            for failure in contacts:
+                self.poller.report(failure)
+            if revisions or not self._is_current:
+                return Batch(revisions, progress)
+            try:
+                await self._stop.pause()
+            except Cancelled:
+                self.close()
+                raise
+
     async def _changes(self, position: str) -> Batch:
         wait = POLL if self._is_current else 0
         reply = await self._poll(f'&since={quote(position)}', wait)
         page = reply.answer.json()
-        self._position = page['position']
         revision, _, history = page['position'].partition('.')
-        self._is_current = not page.get('more')
-        return Batch(None, _revisions(page['events'], history), int(revision),
-                     reply.sent if self._is_current else None)
+        batch = Batch(_revisions(page['events'], history),
+                      Progress(int(revision), None if page.get('more') else reply.sent))
+        self._position, self._is_current = page['position'], not page.get('more')
+        self._may_join = self._is_current and 'gavel-partial' not in reply.answer.headers
+        return batch
 
     async def _snapshot(self) -> Batch:
         """Reads all pages before it returns any, so that a slow consumer cannot outlast the revision."""
@@ -80,23 +137,23 @@ class Watch:
         history = reply.answer.json()['position'].partition('.')[2]
         revision, pages = await self._read()
         self._position = f'{revision}.{history}'
-        revisions = [Revision(revision, page, self._position if page is pages[-1] else None)
-                     for page in pages]
-        return Batch(Reset(self._reason), revisions, revision, reply.sent)
+        return Batch([], Progress(revision, reply.sent), Reset(self._reason), pages)
 
-    async def _read(self) -> tuple[int, list[list[Change]]]:
-        pages: list[list[Change]] = []
-        request = page_request(self._name, None, None)
-        while True:
-            page = self._checked(await self.poller.send(lambda _: request)).answer.json()
-            pages.append([Change(item['key'], entry_of(item)) for item in page['items']])
-            if not page.get('next_cursor'):
-                return page['revision'], pages
-            request = page_request(self._name, page['next_cursor'], request.member)
+    async def _read(self) -> tuple[int, list[list[Entry]]]:
+        async def send(request: Request) -> Answer:
+            return self._checked(await self.poller.send(lambda _: request)).answer
+
+        reader, pages = Pages(self._name, send), []
+        while (page := await reader.next()) is not None:
+            pages.append(page)
+        return reader.revision, pages
+
+    def _changes_of(self, page: list[Entry]) -> list[Change]:
+        return [Change(each.key, each) for each in page]
 
     async def _poll(self, since: str, wait: float) -> Reply:
-        target = (f'/v1/watch?{self._PARAMETER}={quote(self._name)}&values=base64{since}'
-                  '&consistency=linearizable')
+        parameter = 'key' if self._IS_KEY else 'prefix'
+        target = f'/v1/watch?{parameter}={quote(self._name)}&values=base64{since}&consistency=linearizable'
         reply = await self.poller.send(lambda wait: Request('GET', f'{target}&wait={duration(wait)}'),
                                        wait, self._patience)
         self._patience = math.inf
@@ -112,9 +169,9 @@ class Watch:
 class KeyWatch(Watch):
     """Follows one key, and needs rights only for it."""
 
-    _PARAMETER = 'key'
+    _IS_KEY = True
 
-    async def _read(self) -> tuple[int, list[list[Change]]]:
+    async def _read(self) -> tuple[int, list[list[Entry]]]:
         request = Request('GET', key_target(self._name))
         try:
             entry = entry_from(self._name, (await self.poller.send(lambda _: request)).answer)
@@ -122,7 +179,10 @@ class KeyWatch(Watch):
             if error.code != 'key-not-found':
                 raise
             entry = None
-        return request.revision, [[Change(self._name, entry)]]
+        return request.revision, [[entry] if entry else []]
+
+    def _changes_of(self, page: list[Entry]) -> list[Change]:
+        return [Change(self._name, page[0] if page else None)]
 
 
 def _revisions(events: list[dict[str, Any]], history: str) -> list[Revision]:
