@@ -23,7 +23,7 @@ var (
 	errNotText   = errors.New("is not UTF-8 text")
 )
 
-// credentials holds the files that authenticate a client. They are read at each use, so they can be renewed at
+// credentials holds the files that authenticate a client. They are checked at each use, so they can be renewed at
 // any time.
 type credentials struct {
 	token     tokenFile
@@ -120,6 +120,31 @@ func leafOf(pair *tls.Certificate) string {
 		return ""
 	}
 	return string(pair.Certificate[0])
+}
+
+// fileReads spares a busy client the read of a token's file for each request.
+type fileReads struct {
+	info os.FileInfo
+	at   time.Time
+}
+
+// isDue records that the file is read if it returns true. A change need not show in the time of modification, if it
+// closely follows another or the writer sets that time. An unchanged time is therefore trusted only if it is old, and
+// only briefly.
+func (r *fileReads) isDue(path string) bool {
+	info, err := os.Stat(path)
+	if err != nil {
+		return true
+	}
+	if !info.Mode().IsRegular() {
+		return false // A pipe can be read only once.
+	}
+	if r.info != nil && os.SameFile(info, r.info) && info.Size() == r.info.Size() && info.ModTime().Equal(r.info.ModTime()) &&
+		r.at.Sub(info.ModTime()) > 2*time.Second && time.Since(r.at) < firstPause {
+		return false
+	}
+	r.info, r.at = info, time.Now()
+	return true
 }
 
 // readCredentialFile returns the text of a file that must not be empty.

@@ -60,6 +60,8 @@ func asError(err error) *Error {
 }
 
 // findError is separate so that asError is inlined, and a call that succeeds allocates no Error.
+//
+//go:noinline
 func findError(err error) *Error {
 	if err == nil {
 		return nil

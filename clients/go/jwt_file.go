@@ -2,7 +2,6 @@ package gavel
 
 import (
 	"errors"
-	"os"
 	"regexp"
 	"sync"
 )
@@ -19,13 +18,13 @@ type jwtFile struct {
 	path  string
 	mutex sync.Mutex
 	last  string
+	reads fileReads
 }
 
 func (f *jwtFile) read() (string, error) {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
-	// A pipe can be read only once.
-	if info, err := os.Stat(f.path); f.last != "" && err == nil && !info.Mode().IsRegular() {
+	if !f.reads.isDue(f.path) && f.last != "" {
 		return f.last, nil
 	}
 	text, err := readCredentialFile(f.path)

@@ -3,7 +3,6 @@ package gavel
 import (
 	"errors"
 	"log"
-	"os"
 	"regexp"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ type tokenFile struct {
 	warning sync.Once
 	mutex   sync.Mutex
 	last    string
+	reads   fileReads
 }
 
 // read returns "" if no file is configured, or if it has always been empty. An open cluster needs no token.
@@ -27,8 +27,7 @@ func (f *tokenFile) read() (string, error) {
 	}
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
-	// A pipe can be read only once.
-	if info, err := os.Stat(f.path); f.last != "" && err == nil && !info.Mode().IsRegular() {
+	if !f.reads.isDue(f.path) && f.last != "" {
 		return f.last, nil
 	}
 	token, err := readCredentialFile(f.path)

@@ -1,9 +1,6 @@
 package gavel
 
-import (
-	"bytes"
-	"sort"
-)
+import "bytes"
 
 const widestNode = 32
 
@@ -73,8 +70,15 @@ func (n *node) len() int {
 }
 
 // rank returns the number of items whose keys are not above the key.
-func (n *node) rank(key string) int {
-	return sort.Search(len(n.items), func(i int) bool { return n.items[i].key > key })
+func (n *node) rank(key string) (low int) {
+	for high := len(n.items); low < high; {
+		if middle := (low + high) / 2; n.items[middle].key > key {
+			high = middle
+		} else {
+			low = middle + 1
+		}
+	}
+	return low
 }
 
 func (n *node) get(key string) *Entry {
