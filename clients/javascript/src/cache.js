@@ -2,10 +2,13 @@
 
 import {inOrder} from './callbacks.js';
 import {GavelError, Unavailable} from './errors.js';
-import {Feed, isGone, revisionOf} from './feed.js';
+import {Feed, isGone} from './feed.js';
 import {PATIENCE} from './members.js';
 import {validateOptions} from './options.js';
+import {positionAt, revisionOf} from './positions.js';
 import {Snapshot, copyOf} from './snapshot.js';
+import {ageOf} from './stream.js';
+import {Tree} from './tree.js';
 import {compareNames, isSameEntry} from './values.js';
 import {after, afterUnref, onAbort, pause, unlessAborted, withDeadline} from './waiting.js';
 
@@ -13,7 +16,6 @@ import {after, afterUnref, onAbort, pause, unlessAborted, withDeadline} from './
 /** @import {Context} from './client.js' */
 /** @import {Batch, Listing} from './feed.js' */
 /** @import {Stamp} from './lease.js' */
-/** @import {Timer} from './waiting.js' */
 
 // The cache is ready for this long after the last time at which it was certainly current.
 const FRESH_TIME = 4500;
@@ -23,6 +25,7 @@ const PATIENCE_WITH_FILE = 2000;
 const LONGEST_BACKLOG = 1000;
 
 export class Cache {
+    #context;
     #prefix;
     #warn;
     #onChange;
@@ -32,9 +35,7 @@ export class Cache {
     #feed;
     #file;
     #closed = new AbortController();
-    /** @type {Map<string, Entry>} */
-    #entries = new Map();
-    #isShared = false;  // A snapshot refers to the entries, so they are copied before the next change.
+    #entries = new Tree();
     #revision = 0;
     #isLoaded = false;  // Until then, the contents are those of the file, which may be from another cluster.
     /** @type {string | undefined} Without a position, the cache needs a new listing. */
@@ -47,10 +48,10 @@ export class Cache {
     #announced;
     /** @type {Set<() => void>} */
     #waiters = new Set();
-    /** @type {Timer | undefined} */
-    #timer;
+    #hasTimer = false;
     /** @type {Promise<void> | undefined} */
     #saving;
+    #contents = () => ({revision: this.revision, entries: this.#entries});
 
     /** @param {Context} context @param {string} prefix @param {CacheOptions} options */
     static async open(context, prefix, options) {
@@ -68,9 +69,10 @@ export class Cache {
         const {platform, warn} = context;
         if (typeof prefix !== 'string') throw new TypeError('the prefix must be a string');
         if (options.file !== undefined && !platform.cacheFile) throw new TypeError('file is not supported in a browser');
+        this.#context = context;
         this.#prefix = prefix;
         this.#warn = warn;
-        this.#onChange = inOrder(warn, 'onChange', options.onChange);
+        this.#onChange = options.onChange && inOrder(warn, 'onChange', options.onChange);
         this.#onState = inOrder(warn, 'onState', options.onState);
         this.#file = options.file === undefined ? undefined : platform.cacheFile?.(options.file, prefix, warn, this.#closed.signal);
         this.#feed = new Feed(context, 'prefix', prefix, {
@@ -78,6 +80,7 @@ export class Cache {
     }
 
     get revision() {
+        this.#advance();
         return this.#revision;
     }
 
@@ -97,8 +100,7 @@ export class Cache {
     }
 
     snapshot() {
-        this.#isShared = true;
-        return new Snapshot(this.#revision, this.#entries);
+        return new Snapshot(this.revision, this.#entries);
     }
 
     /** @param {number} revision @param {WaitOptions} options @returns {Promise<void>} */
@@ -108,25 +110,27 @@ export class Cache {
         let timer, wake = () => {};
         try {
             await unlessAborted(new Promise((resolve, reject) => {
-                const behind = () => `the cache of "${this.#prefix}" is at revision ${this.#revision}, before ${revision}`;
+                const behind = () => `the cache of "${this.#prefix}" is at revision ${this.revision}, before ${revision}`;
                 timer = after(options.timeout ?? Infinity, () => reject(new Unavailable('timed-out', behind())));
                 wake = () => {
-                    if (this.#isLoaded && this.#revision >= revision) resolve(undefined);
+                    if (this.#isLoaded && this.revision >= revision) resolve(undefined);
                     else if (this.#closed.signal.aborted) reject(new GavelError('cancelled', `${behind()}, and is closed`));
                 };
                 this.#waiters.add(wake);
+                this.#context.sharedFeed.listeners.add(wake);
                 wake();
             }), options.signal);
         } finally {
             clearTimeout(timer);
             this.#waiters.delete(wake);
+            this.#context.sharedFeed.listeners.delete(wake);
         }
     }
 
     async close() {
         if (!this.#closed.signal.aborted) {
             this.#closed.abort();
-            if (this.#isLoaded) this.#saving = this.#file?.save(() => this.snapshot());
+            if (this.#isLoaded) this.#saving = this.#file?.save(this.#contents);
             this.#waiters.forEach((wake) => wake());
             this.#announce();
         }
@@ -139,7 +143,7 @@ export class Cache {
         try {
             const patience = saved ? Math.min(timeout, PATIENCE_WITH_FILE) : timeout;
             this.#load(await withDeadline(patience, (deadline) => this.#feed.list(deadline)));
-            await this.#file?.save(() => this.snapshot());
+            await this.#file?.save(this.#contents);
         } catch (error) {
             // A cache with an invalid prefix would stay stale forever.
             if (!saved || !(error instanceof GavelError) || error.status === 400 || this.#closed.signal.aborted) throw error;
@@ -172,6 +176,7 @@ export class Cache {
         this.#replace(revision, pages.flat());
         this.#isLoaded = true;
         this.#position = position;
+        this.#file?.record();
         if (this.#announced) this.#publish(difference(before, this.#entries), revision);
         this.#confirm(currentAt);
     }
@@ -180,12 +185,8 @@ export class Cache {
     #apply({revisions, position, currentAt}) {
         for (const [revision, changes] of revisions) {
             this.#closed.signal.throwIfAborted();
-            if (this.#isShared) this.#entries = new Map(this.#entries);
-            this.#isShared = false;
-            for (const {key, entry} of changes) {
-                if (entry) this.#entries.set(key, entry);
-                else this.#entries.delete(key);
-            }
+            for (const {key, entry} of changes) this.#entries = this.#entries.with(key, entry);
+            this.#file?.record(changes);
             this.#publish(changes, revision);
         }
         this.#closed.signal.throwIfAborted();
@@ -195,11 +196,22 @@ export class Cache {
             this.#publish([], revisionOf(position));
         }
         if (currentAt) this.#confirm(currentAt);
+        else this.#announce();
+    }
+
+    // The shared feed does not wake a cache whose contents stay the same, so the cache reads its progress from there.
+    #advance() {
+        const {revision = 0, currentAt} = this.#feed.subscription?.progress ?? {};
+        if (this.#position && revision > this.#revision) {
+            this.#revision = revision;
+            this.#position = positionAt(this.#position, revision);
+        }
+        if (currentAt && currentAt[0] > this.#currentAt[0]) this.#currentAt = currentAt;
     }
 
     /** @param {number} revision @param {Entry[]} entries */
     #replace(revision, entries) {
-        this.#entries = new Map(entries.map((entry) => [entry.key, entry]));
+        this.#entries = Tree.of(entries);
         this.#revision = revision;
     }
 
@@ -208,8 +220,8 @@ export class Cache {
         this.#revision = revision;
         this.#waiters.forEach((wake) => wake());
         if (changes.length === 0) return;
-        this.#file?.saveSoon(() => this.snapshot());
-        const call = this.#onChange(changes.map(({key, entry}) => ({key, entry: entry && copyOf(entry)})), revision);
+        this.#file?.saveSoon(this.#contents);
+        const call = this.#onChange?.(changes.map(({key, entry}) => ({key, entry: entry && copyOf(entry)})), revision);
         if (call) this.#backlog.add(call);
         void call?.then(() => this.#backlog.delete(call));
     }
@@ -218,7 +230,7 @@ export class Cache {
     #confirm(currentAt) {
         // The timer has missed a stale period if the event loop was blocked.
         if (this.#announced) this.#announce();
-        this.#currentAt = currentAt;
+        if (currentAt[0] >= this.#currentAt[0]) this.#currentAt = currentAt;
         this.#error = null;
         if (this.#announced) this.#announce();
     }
@@ -226,8 +238,13 @@ export class Cache {
     // Reports a change of the state, and schedules the next check. Timers stop while the machine is suspended.
     #announce() {
         const {state} = this, before = this.#announced;
-        clearTimeout(this.#timer);
-        if (state === 'ready') this.#timer = afterUnref(Math.min(this.#timeUntilStale(), 1000), () => this.#announce());
+        if (state === 'ready' && !this.#hasTimer && !this.#feed.subscription?.isMonitored) {
+            this.#hasTimer = true;
+            afterUnref(Math.min(this.#timeUntilStale(), 1000), () => {
+                this.#hasTimer = false;
+                this.#announce();
+            });
+        }
         if (state === before) return;
         this.#announced = state;
         if (state === 'stale') {
@@ -238,12 +255,14 @@ export class Cache {
     }
 
     #timeUntilStale() {
-        return FRESH_TIME - Math.max(...this.#feed.now().map((time, at) => time - this.#currentAt[at]));
+        this.#advance();
+        return FRESH_TIME - ageOf(this.#currentAt, this.#context.now());
     }
 }
 
-/** @param {Map<string, Entry>} before @param {Map<string, Entry>} now @returns {Change[]} */
+/** @param {Tree} before @param {Tree} now @returns {Change[]} */
 function difference(before, now) {
-    return [...new Set([...before.keys(), ...now.keys()])].filter((key) => !isSameEntry(before.get(key), now.get(key)))
-        .sort(compareNames).map((key) => ({key, entry: now.get(key) ?? null}));
+    const deleted = before.entries().filter(({key}) => !now.get(key)).map(({key}) => ({key, entry: null}));
+    const put = now.entries().filter((entry) => !isSameEntry(before.get(entry.key), entry)).map((entry) => ({key: entry.key, entry}));
+    return [...deleted, ...put].sort((one, other) => compareNames(one.key, other.key));
 }

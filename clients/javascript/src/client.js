@@ -1,6 +1,7 @@
 // This module implements the client. index.d.ts describes the methods.
 
 import {Acquire} from './acquiring.js';
+import {batching} from './batching.js';
 import {Config} from './config.js';
 import {isToken, parseFingerprint} from './endpoints.js';
 import {Members, PATIENCE} from './members.js';
@@ -9,12 +10,14 @@ import {inspectLock} from './reading.js';
 import {Registration} from './registration.js';
 import {Sequencer} from './sequencer.js';
 import {openSession} from './session.js';
+import {SharedFeed} from './shared_feed.js';
 import {SignIn} from './sign_in.js';
 import {kindOf} from './values.js';
 import {withEither} from './waiting.js';
 import {observe} from './watching.js';
 
 /** @import * as Api from '../index.js' */
+/** @import {Stamp} from './lease.js' */
 /** @import {Lock} from './lock.js' */
 /** @import {Platform} from './platform.js' */
 /**
@@ -23,6 +26,8 @@ import {observe} from './watching.js';
  * @property {Platform} platform
  * @property {Members} members
  * @property {Sequencer} sequencer
+ * @property {SharedFeed} sharedFeed
+ * @property {() => Stamp} now
  * @property {() => number} [clock]
  * @property {string} [author]
  * @property {string} [sessionName]
@@ -54,12 +59,15 @@ export class Client extends Config {
             if (!warned.has(message)) warn(message);
             warned.add(message);
         };
-        const transport = platform.transport(settings, warnOnce);
+        const transport = batching(platform.transport(settings, warnOnce));
         const signIn = transport.jwt && new SignIn(settings, transport.jwt, () => [platform.now(), platform.clock()], warn);
         const members = new Members(settings, transport, signIn);
         const sequencer = new Sequencer(members, platform.randomId, clock ?? platform.clock);
+        /** @type {() => Stamp} */
+        const now = () => [platform.now(), (clock ?? platform.clock)()];
+        const sharedFeed = new SharedFeed(members, now);
         /** @type {Context} */
-        const context = {platform, members, sequencer, clock, author, sessionName, warn, warnOnce};
+        const context = {platform, members, sequencer, sharedFeed, now, clock, author, sessionName, warn, warnOnce};
         super(context);
         this.#context = context;
     }

@@ -8,6 +8,7 @@ import {Request, inPath, withJson} from './members.js';
 import {prefixIn, validateOptions, validateRestrictions} from './options.js';
 import {history, pages, read} from './reading.js';
 import {encoded, entryOf, inHeader, sent} from './values.js';
+import {onAbort} from './waiting.js';
 import {watch} from './watching.js';
 
 /** @import * as Api from '../index.js' */
@@ -66,8 +67,16 @@ export class Config {
     async* entries(...given) {
         const prefix = prefixIn(given), [, options = {}] = given;
         validateOptions(options, ['signal']);
-        for await (const page of pages(prefix, (request) => this.#members.call(request, options))) {
-            for (const item of page.items) yield entryOf(item);
+        const stop = new AbortController(), {signal} = stop;
+        const forget = onAbort(options.signal, () => stop.abort(options.signal?.reason));
+        try {
+            for await (const page of pages(this.#members, prefix, (request) => this.#members.call(request, {signal}))) {
+                signal.throwIfAborted();
+                for (const item of page.items) yield entryOf(item);
+            }
+        } finally {
+            forget();
+            stop.abort();
         }
     }
 
@@ -117,10 +126,11 @@ export class Config {
         return history(this.#members, key, limit, signal);
     }
 
-    /** @param {Request} request @param {Api.WriteOptions & {ifRevision?: number}} options */
+    /** @param {Request} request @param {Api.WriteOptions & {ifRevision?: number, recursive?: boolean}} options */
     async #write(request, options) {
         const {ifRevision, guard, signal, author = this.#context.author, reason} = options;
         validateRestrictions(options, ['ifRevision', 'guard']);
+        request.mayShare = !options.recursive;
         if (author) request.headers['Gavel-Author'] = inHeader(author);
         if (reason) request.headers['Gavel-Reason'] = inHeader(reason);
         if (ifRevision === 0) request.headers['If-None-Match'] = '*';

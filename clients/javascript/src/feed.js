@@ -1,16 +1,19 @@
 // A Feed fetches the snapshots and the changes of a prefix or a key, for a watch or a cache. It retries through outages,
-// and leaves a member that has gone silent.
+// and leaves a member that has gone silent. Once it is current, it gets its changes from the client's SharedFeed.
 
 import {GavelError, Silence, Unavailable, codeOf, moreInformative} from './errors.js';
 import {Request, duration, inPath} from './members.js';
+import {positionAt, revisionOf} from './positions.js';
 import {pages} from './reading.js';
-import {entryIn, entryOf} from './values.js';
-import {pause, unlessAborted} from './waiting.js';
+import {changeOf, entryIn, entryOf} from './values.js';
+import {after, afterUnref, pause, unlessAborted} from './waiting.js';
 
 /** @import {Change, Entry} from '../index.js' */
 /** @import {Context} from './client.js' */
 /** @import {Stamp} from './lease.js' */
 /** @import {MemberResponse} from './members.js' */
+/** @import {Subscription} from './shared_feed.js' */
+/** @typedef {'prefix' | 'key'} Kind */
 
 /**
  * A listing or a batch with `currentAt` covers every write that was completed before that time.
@@ -22,6 +25,7 @@ import {pause, unlessAborted} from './waiting.js';
  * @typedef {object} FeedOptions
  * @property {AbortSignal} [signal]
  * @property {boolean} [isForCache] The feed rejects partial responses.
+ * @property {boolean} [isBackground] The feed does not keep Node running.
  * @property {(error: GavelError, tried: number) => void} [onFailure] `tried` is the time since the first attempt began.
  * @property {() => void} [onSuccess]
  */
@@ -34,16 +38,6 @@ const LEAST_SILENCE = 2000, MOST_SILENCE = 10_000;
 // A browser that has no connection for waiting polls this often.
 const SHORT_POLL_PAUSE = 1000;
 
-/** @param {string} position */
-export function revisionOf(position) {
-    return Number(position.split('.')[0]);
-}
-
-/** Returns the position of another revision in the same cluster history. @param {string} position @param {number} revision */
-export function positionAt(position, revision) {
-    return `${revision}.${position.split('.')[1]}`;
-}
-
 export class Feed {
     #context;
     #kind;
@@ -51,21 +45,18 @@ export class Feed {
     #options;
     #silence = LEAST_SILENCE;
     #polledAt = -Infinity;
+    #isPartial = false;
     /** @type {Stamp} This is when the latest attempt was sent. */
     #sent = [0, 0];
+    /** @type {Subscription | undefined} */
+    subscription;
 
-    /** @param {Context} context @param {'prefix' | 'key'} kind @param {string} name @param {FeedOptions} options */
+    /** @param {Context} context @param {Kind} kind @param {string} name @param {FeedOptions} options */
     constructor(context, kind, name, options) {
         this.#context = context;
         this.#kind = kind;
         this.#name = name;
         this.#options = options;
-    }
-
-    /** @returns {Stamp} */
-    now() {
-        const {platform, clock = platform.clock} = this.#context;
-        return [platform.now(), clock()];
     }
 
     /**
@@ -82,29 +73,44 @@ export class Feed {
      */
     async list(deadline) {
         for (let rest = 50; ; rest = Math.min(2 * rest, 1000)) {
-            const position = await this.probe(deadline), currentAt = this.now();
+            const position = await this.probe(deadline), currentAt = this.#context.now();
             try {
                 const found = await (this.#kind === 'key' ? this.#readKey(deadline) : this.#readPrefix(deadline));
                 return {...found, position: positionAt(position, found.revision), currentAt};
             } catch (error) {
                 if (!isGone(error) || deadline?.aborted) throw error;
-                await pause(rest, this.#options.signal);
+                await this.#pause(rest);
             }
         }
     }
 
-    /** @param {string} since @returns {Promise<Batch>} */
+    /** @param {string} since It must be the position of the previous batch, if there is one. @returns {Promise<Batch>} */
     async poll(since) {
+        if (this.subscription && !this.subscription.isExhausted) return this.subscription.next();
+        this.subscription = undefined;
+        // The shared feed may take seconds to fail, so only a poll that has not waited is recent enough for joining it.
+        const {sharedFeed} = this.#context, joins = sharedFeed.isAvailable && !this.#isPartial;
         const query = `&since=${encodeURIComponent(since)}&consistency=linearizable`;
-        const page = (await this.#retrying((isFirst) => this.#pollOnce(query, isFirst))).json();
-        return {position: page.position, revisions: byRevision(page.events), currentAt: page.more ? undefined : this.#sent};
+        const response = await this.#retrying((isFirst) => this.#pollOnce(query, isFirst && !joins));
+        const {position, events, more} = response.json();
+        this.#isPartial = Boolean(response.header('gavel-partial'));
+        if (joins && !more && !this.#isPartial && sharedFeed.isAvailable) {
+            const reached = positionAt(position, Math.max(revisionOf(position), revisionOf(since)));
+            this.subscription = sharedFeed.join(this.#kind, this.#name, reached, this.#options);
+        }
+        return {position, revisions: byRevision(events), currentAt: more ? undefined : this.#sent};
     }
 
-    /** @param {string} query @param {boolean} isFirst */
-    async #pollOnce(query, isFirst) {
-        const mayWait = isFirst && performance.now() - this.#polledAt < LONGEST_GAP;
+    /** @param {number} ms */
+    #pause(ms) {
+        return pause(ms, this.#options.signal, this.#options.isBackground ? afterUnref : after);
+    }
+
+    /** @param {string} query @param {boolean} isRoutine */
+    async #pollOnce(query, isRoutine) {
+        const mayWait = isRoutine && performance.now() - this.#polledAt < LONGEST_GAP;
         const turn = mayWait ? this.#context.members.freeTurn() : undefined;
-        if (mayWait && !turn) await pause(this.#polledAt + SHORT_POLL_PAUSE - performance.now(), this.#options.signal);
+        if (mayWait && !turn) await this.#pause(this.#polledAt + SHORT_POLL_PAUSE - performance.now());
         const wait = turn ? POLL_WAIT : 0, began = performance.now();
         try {
             const response = await this.#attempt(this.#watchRequest(wait, query), wait);
@@ -119,7 +125,7 @@ export class Feed {
     /** @param {AbortSignal} [deadline] */
     async #readPrefix(deadline) {
         const found = {revision: 0, pages: /** @type {Entry[][]} */ ([])};
-        for await (const page of pages(this.#name, (request) => this.#fetch(request, deadline))) {
+        for await (const page of pages(this.#context.members, this.#name, (request) => this.#fetch(request, deadline))) {
             found.revision = page.revision;
             found.pages.push(page.items.map(entryOf));
         }
@@ -169,14 +175,15 @@ export class Feed {
             }
             // The link may be slow even if another member has failed outright.
             if (hasTimedOut) this.#silence = Math.min(2 * this.#silence, MOST_SILENCE);
-            await unlessAborted(pause(rest, signal), deadline).catch(() => signal?.throwIfAborted());
+            await unlessAborted(this.#pause(rest), deadline).catch(() => signal?.throwIfAborted());
         }
     }
 
     /** @param {Request} request @param {number} wait @param {AbortSignal} [deadline] */
     async #attempt(request, wait, deadline) {
-        const {signal, isForCache, onSuccess} = this.#options;
-        this.#sent = this.now();
+        const {signal, isForCache, isBackground = false, onSuccess} = this.#options;
+        this.#sent = this.#context.now();
+        request.isBackground = isBackground;
         const response = await this.#context.members.attempt(request, wait + this.#silence, signal, deadline);
         this.#silence = Math.max(LEAST_SILENCE, Math.min(this.#silence, 2 * (request.took - wait)));
         if (isForCache && response.header('gavel-partial')) {
@@ -201,7 +208,7 @@ function byRevision(events) {
     const revisions = new Map();
     for (const event of events) {
         const changes = revisions.get(event.revision) ?? [];
-        changes.push({key: event.key, entry: event.event === 'put' ? entryOf(event) : null});
+        changes.push(changeOf(event));
         revisions.set(event.revision, changes);
     }
     return revisions;

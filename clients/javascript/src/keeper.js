@@ -1,10 +1,11 @@
 // The keeper sends keep-alives and detects lost locks. It runs in a worker, so a blocked program does not stop it.
 
+import {batching} from './batching.js';
 import {GavelError, Unavailable} from './errors.js';
 import {ASKED, ENDED, LEASE_EXPIRED, LOST, Lease, OVERDUE, REVOKED, exitMessage} from './lease.js';
 import {Members, Request} from './members.js';
 import {SignIn} from './sign_in.js';
-import {after, pause} from './waiting.js';
+import {after, pause, unlessAborted} from './waiting.js';
 
 /** @import {Endpoint} from './endpoints.js' */
 /** @import {Stamp} from './lease.js' */
@@ -24,7 +25,9 @@ import {after, pause} from './waiting.js';
  *           | {is: 'lost', name: string, token: number, why: number} | {is: 'learnt', knowledge: Knowledge}} KeeperEvent
  */
 
-// A client sends this many keep-alives at a time, or one for so many sessions if that is more.
+// Keep-alives are sent early by up to this fraction of the TTL, so that those of many sessions share a batch.
+const ALIGNMENT = 1 / 60, LONGEST_ALIGNMENT = 250;
+// Without batches, a client sends this many keep-alives at a time, or one for so many sessions if that is more.
 const LEAST_POOL = 16, SESSIONS_PER_CONNECTION = 50;
 // The next attempt begins when one has had no response for this fraction of the TTL, so six begin before a loss.
 const STAGGER = 1 / 15, LONGEST_STAGGER = 2000;
@@ -64,17 +67,31 @@ class Pool {
     #running = 0;
     /** @type {((value?: unknown) => void)[]} */
     #queue = [];
+    /** @type {Map<number, Promise<unknown>>} */
+    #alarms = new Map();
+    #basics;
+    #transport;
 
     /** @param {Basics} basics @param {Settings} settings */
     constructor(basics, settings) {
-        const transport = basics.transport(settings);
+        this.#basics = basics;
+        const transport = this.#transport = batching(basics.transport(settings));
         const signIn = transport.jwt && new SignIn(settings, transport.jwt, () => [basics.now(), basics.clock()]);
         this.members = new Members(settings, transport, signIn);
     }
 
+    /** Sessions that wait for the same time share one timer, and so continue together. @param {number} time */
+    until(time) {
+        const alarm = this.#alarms.get(time) ?? pause(time - this.#basics.now()).then(() => this.#alarms.delete(time));
+        this.#alarms.set(time, alarm);
+        return alarm;
+    }
+
     /** @template T @param {() => Promise<T>} work */
     async run(work) {
-        if (this.#running < Math.max(LEAST_POOL, this.sessions / SESSIONS_PER_CONNECTION)) this.#running++;
+        const hasCapacity = this.#transport.batches(this.members.directory.order[0])
+            || this.#running < Math.max(LEAST_POOL, this.sessions / SESSIONS_PER_CONNECTION);
+        if (hasCapacity) this.#running++;
         else await new Promise((resolve) => this.#queue.push(resolve));
         try {
             return await work();
@@ -134,18 +151,24 @@ class KeptSession {
         const {signal} = this.#keeping;
         while (!this.#overBy) {
             // A timer does not advance while the machine is suspended.
-            const due = this.#lease.timeUntilDue();
-            if (due > 0) await pause(Math.min(due, 1000), signal);
+            const due = this.#dueAt(), now = this.#basics.now();
+            if (due > now) await unlessAborted(this.pool.until(Math.min(due, 1000 * Math.floor(now / 1000 + 1))), signal);
             else if (!await this.pool.run(() => this.#renewOrMoveOn())) await pause(Math.min(this.#lease.ttl / 60, 500), signal);
         }
+    }
+
+    #dueAt() {
+        const step = Math.min(ALIGNMENT * this.#lease.ttl, LONGEST_ALIGNMENT);
+        return step * Math.floor((this.#lease.timeUntilDue() + this.#basics.now()) / step);
     }
 
     // Resolves to false after a failure. An attempt that takes long stays open beside the next one, because only the
     // link may be slow.
     async #renewOrMoveOn() {
-        if (this.#overBy || this.#lease.timeUntilDue() > 0) return true;
+        if (this.#overBy || this.#dueAt() > this.#basics.now()) return true;
         const {members} = this.pool, [endpoint] = members.directory.order;
         const request = new Request('POST', `/v1/sessions/${this.#id}/keepalive`);
+        request.mayShare = true;
         const stagger = Math.max(Math.min(STAGGER * this.#lease.ttl, LONGEST_STAGGER), 2 * this.#roundTrip);
         let timer;
         const slow = new Promise((resolve) => timer = after(stagger, () => {

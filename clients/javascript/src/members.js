@@ -3,10 +3,11 @@
 
 import {Directory, recordFailure} from './directory.js';
 import {Conflict, GavelError, LockLost, Silence, TlsFailure, Unavailable, moreInformative} from './errors.js';
+import {textOf} from './values.js';
 import {after, afterUnref, onAbort, pause, withDeadline} from './waiting.js';
 
 /** @import {Endpoint} from './endpoints.js' */
-/** @import {Settings, Transport, Turn} from './platform.js' */
+/** @import {BodyStream, Settings, Transport, Turn} from './platform.js' */
 /** @import {SignIn} from './sign_in.js' */
 /** @typedef {Pick<Settings, 'fingerprint' | 'advertised' | 'issued'>} Knowledge A client shares this with its keeper. */
 
@@ -15,7 +16,7 @@ export const ATTEMPT = 5_000;
 // Proxies close an idle request after 30 to 60 s.
 export const LONGEST_WAIT = 25_000;
 // A timer that fires this late indicates a blocked event loop, not an unresponsive member.
-const BLOCKED = 300;
+export const BLOCKED = 300;
 // Credentials may be revoked shortly before their files are replaced, so a 401 is final only after this long.
 const RENEWAL_TIME = 3000, RENEWAL_PAUSE = 250;
 const VERIFICATION_TIME = 2000;
@@ -28,10 +29,14 @@ export class Request {
     took = 0;  // This is the duration of the latest attempt.
     revision = 0;  // This is the Gavel-Revision of the latest response.
     waits = false;  // The member keeps the request open until something happens.
-    isPoll = false;  // The member keeps the request open only briefly, and the caller has a free turn.
+    isPoll = false;  // The member keeps the request open for a watch, and the caller has a turn for it.
     isUrgent = false;  // The awaited event has already happened.
     isBackground = false;  // The request does not keep Node running.
     isAnonymous = false;  // The request has no access token.
+    isStreamed = false;  // A 200 is returned as soon as it begins, with a stream instead of a body.
+    mayShare = false;  // The request is brief, and may be sent as a part of a batch.
+    /** @type {Request | undefined} The latest attempt was a part of this batch. */
+    batch;
     /** @type {string | undefined} The latest attempt used this address of its endpoint. */
     address;
     /** @type {Endpoint | undefined} This member sent the latest response. */
@@ -60,6 +65,9 @@ export function withJson(method, target, document) {
 }
 
 export class MemberResponse {
+    /** @type {BodyStream | undefined} */
+    stream;
+
     /** @param {number} status @param {(name: string) => string} header @param {Uint8Array} body */
     constructor(status, header, body) {
         this.status = status;
@@ -68,7 +76,7 @@ export class MemberResponse {
     }
 
     json() {
-        return JSON.parse(new TextDecoder().decode(this.body));
+        return JSON.parse(textOf(this.body));
     }
 
     /** After any 5xx but a member's own 503, the request may have been executed. */
@@ -127,7 +135,8 @@ export class Members {
      * Sends the next requests elsewhere. A balancer or a name may lead to another member, so they use new connections.
      * @param {Endpoint} endpoint @param {Request} request It has failed there.
      */
-    leave(endpoint, {address}, hasFailed = true) {
+    leave(endpoint, request, hasFailed = true) {
+        const {address} = request.batch ?? request;
         if (address) recordFailure(this.settings, address);
         this.#transport.leave?.(endpoint);
         this.directory.demote(endpoint);
@@ -193,7 +202,7 @@ export class Members {
                 if (request.waits) turn = await this.#transport.turn?.(request.isUrgent, stop.signal);
                 const {order} = this.directory;
                 at = request.prefers ?? order[turns % order.length];
-                request.prefers = request.address = undefined;
+                request.prefers = request.address = request.batch = undefined;
                 const answer = await this.#exchangeAcrossRenewal(at, request, limit, stop, turn);
                 request.servedBy = at;
                 // A member without a leader sends no watch events.
@@ -220,6 +229,16 @@ export class Members {
     // Returns a turn for a request that waits only briefly, or undefined if all connections for waiting are in use.
     freeTurn() {
         return this.#transport.freeTurn ? this.#transport.freeTurn() : {end() {}};
+    }
+
+    // Resolves to a turn for a stream, or to undefined if no connection can be spared for so long.
+    async lastingTurn() {
+        return this.#transport.lastingTurn ? this.#transport.lastingTurn() : {end() {}};
+    }
+
+    /** Resolves when the requests that have begun are on their way. @returns {Promise<void>} */
+    flush() {
+        return new Promise((resolve) => this.#transport.soon(resolve));
     }
 
     close() {
@@ -311,9 +330,10 @@ export class Members {
         Object.assign(request.headers, this.directory.headers());
         request.attempts++;
         const began = performance.now();
+        let answer;
         try {
             // A response that has begun is read to its end, however slow the network is.
-            const answer = await this.#transport.exchange(endpoint, request, stop.signal, () => {
+            answer = await this.#transport.exchange(endpoint, request, stop.signal, () => {
                 forgetTurn();
                 clearTimeout(timer);
                 if (!stop.signal.aborted) timer = startTimer();
@@ -325,6 +345,7 @@ export class Members {
             if (request.revision && answer.status !== 401) this.#wasAuthenticated = true;
             return checkResponse(endpoint, answer);
         } catch (error) {
+            answer?.stream?.close();
             if (wasNeverSent(error)) request.attempts--;
             throw error;
         } finally {

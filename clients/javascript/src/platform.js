@@ -1,11 +1,12 @@
 // These types describe what the client needs from Node or a browser. Only node/ and browser/ know which it is.
 
-/** @import {ClientOptions, Entry, Snapshot} from '../index.js' */
+/** @import {Change, ClientOptions, Entry} from '../index.js' */
 /** @import {Endpoint} from './endpoints.js' */
 /** @import {KeeperChannel} from './channel.js' */
 /** @import {Lock} from './lock.js' */
 /** @import {MemberResponse, Members, Request} from './members.js' */
 /** @import {IssuedToken} from './sign_in.js' */
+/** @import {Tree} from './tree.js' */
 
 /**
  * Settings are plain data, so that they can be sent to the worker. `clientId` identifies their client there.
@@ -22,12 +23,20 @@
  *            pair?: {cert: string, key: string}}} LastGood
  */
 
+/** @typedef {{revision: number, entries: Tree}} Contents */
+
 /**
  * A CacheStore keeps the contents of a cache between runs. Only `load` rejects, if the file is not its own.
  * @typedef {object} CacheStore
  * @property {() => Promise<{revision: number, entries: Entry[]} | undefined>} load
- * @property {(contents: () => Snapshot) => Promise<void>} save It writes as soon as earlier writes have finished.
- * @property {(contents: () => Snapshot) => void} saveSoon It combines writes that follow each other closely.
+ * @property {(changes?: Change[]) => void} record It must get every change. Without any, all contents were replaced.
+ * @property {(contents: () => Contents) => Promise<void>} save It writes as soon as earlier writes have finished.
+ * @property {(contents: () => Contents) => void} saveSoon It combines writes that follow each other closely.
+ */
+
+/**
+ * A BodyStream is the body of a response that is still arriving. It must be read to its end, or closed.
+ * @typedef {{pieces: AsyncIterable<Uint8Array>, close(): void}} BodyStream
  */
 
 /**
@@ -40,10 +49,12 @@
  * @property {(endpoint: Endpoint, request: Request, signal: AbortSignal, onProgress: () => void)
  *            => Promise<MemberResponse>} exchange
  * @property {() => void} close
+ * @property {(work: () => void) => void} soon It calls `work` after the code that is ready to run now, without a timer.
  * @property {(endpoint: Endpoint) => void} [leave] It closes the idle connections to the endpoint.
  * @property {(ms: number) => void} [recordRoundTrip]
  * @property {(isUrgent: boolean, signal: AbortSignal) => Promise<Turn>} [turn] It exists if connections are scarce.
  * @property {() => {end(): void} | undefined} [freeTurn] It exists with `turn`, and never waits.
+ * @property {() => Promise<{end(): void} | undefined>} [lastingTurn] It is like `freeTurn`, for a stream.
  * @property {(request: Request) => boolean} [renew] It exists if credentials come from files. It reads them again,
  *           and returns whether they differ from those that the request last used.
  * @property {() => string} [jwt] It exists if the client signs in, and reads the JWT's file.

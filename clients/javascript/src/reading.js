@@ -7,7 +7,7 @@ import {entryIn, fromBase64} from './values.js';
 /** @import {Entry, KeyChange, LockInfo} from '../index.js' */
 /** @import {MemberResponse, Members} from './members.js' */
 
-const PAGE_SIZE = 500;
+const LIST_PAGE_SIZE = 1000, HISTORY_PAGE_SIZE = 500;
 
 /**
  * @param {Members} members @param {string} key @param {{revision?: number, signal?: AbortSignal}} options
@@ -15,22 +15,38 @@ const PAGE_SIZE = 500;
  */
 export async function read(members, key, {revision, signal}) {
     const request = new Request('GET', `/v1/config/${inPath(key)}${revision ? `?revision=${revision}` : ''}`);
+    request.mayShare = true;
     return entryIn(key, await members.call(request, {signal}));
 }
 
 /**
- * Only the member that sent a page retains the list's revision, so it also gets the next request.
- * @param {string} prefix @param {(request: Request) => Promise<MemberResponse>} send
+ * Requests each page before it decodes the previous one, so a caller that stops early must abort that request.
+ * @param {Members} members @param {string} prefix @param {(request: Request) => Promise<MemberResponse>} send
  * @returns {AsyncGenerator<{revision: number, items: any[]}>}
  */
-export async function* pages(prefix, send) {
-    const first = `/v1/config?prefix=${encodeURIComponent(prefix)}&values=base64&limit=${PAGE_SIZE}`;
-    for (let request = new Request('GET', first); ;) {
-        const page = (await send(request)).json(), {servedBy} = request;
+export async function* pages(members, prefix, send) {
+    const first = `/v1/config?prefix=${encodeURIComponent(prefix)}&values=base64&limit=${LIST_PAGE_SIZE}`;
+    /** @param {string} [cursor] @param {Request} [previous] */
+    const begin = (cursor, previous) => {
+        const request = new Request('GET', cursor ? `${first}&cursor=${cursor}` : first);
+        // Only the member that sent a page retains the list's revision.
+        request.prefers = previous?.servedBy;
+        const pending = send(request);
+        pending.catch(() => {});
+        return {request, pending};
+    };
+    for (let next = begin(); ;) {
+        const {request, pending} = next, response = await pending;
+        const linked = /[?&]cursor=([^&>]+)>; rel="next"/.exec(response.header('link'))?.[1];
+        if (linked) {
+            next = begin(linked, request);
+            await members.flush();
+        }
+        const page = response.json();
+        // A proxy may have removed the header.
+        if (!linked && page.next_cursor) next = begin(encodeURIComponent(page.next_cursor), request);
         yield page;
         if (!page.next_cursor) return;
-        request = new Request('GET', `${first}&cursor=${encodeURIComponent(page.next_cursor)}`);
-        request.prefers = servedBy;
     }
 }
 
@@ -40,7 +56,7 @@ export async function history(members, key, limit, signal) {
     const changes = [];
     try {
         for (let cursor = ''; changes.length < limit;) {
-            const size = Math.min(limit - changes.length, PAGE_SIZE);
+            const size = Math.min(limit - changes.length, HISTORY_PAGE_SIZE);
             const target = `/v1/history?key=${encodeURIComponent(key)}&limit=${size}${cursor}`;
             const page = (await members.call(new Request('GET', target), {signal})).json();
             for (const change of page.changes) {

@@ -3,11 +3,13 @@
 import {inOrder} from './callbacks.js';
 import {isForbidden, ownerOf, putEphemeral} from './ephemeral.js';
 import {GavelError, Unavailable, codeOf} from './errors.js';
+import {Feed, isGone} from './feed.js';
 import {ENDED} from './lease.js';
-import {PATIENCE, Request, duration, inPath} from './members.js';
+import {PATIENCE, inPath} from './members.js';
 import {validateOptions} from './options.js';
+import {positionAt} from './positions.js';
 import {openSession} from './session.js';
-import {encoded, revisionIn} from './values.js';
+import {encoded} from './values.js';
 import {afterUnref, onAbort, pause, unlessAborted} from './waiting.js';
 
 /** @import {Cancellable, RegisterOptions} from '../index.js' */
@@ -16,8 +18,7 @@ import {afterUnref, onAbort, pause, unlessAborted} from './waiting.js';
 /** @import {Session} from './session.js' */
 /** @typedef {ReturnType<typeof encoded>} Value */
 
-// A read waits this long for a change of the key, and its member may be silent for this much longer.
-const POLL_WAIT = 5000, SILENCE = 2000;
+const RETRY_PAUSE = 1000;
 
 export class Registration {
     #context;
@@ -32,6 +33,7 @@ export class Registration {
     #confirmed;
     #seen = 0;  // This is the latest known revision of the key, whichever client wrote it.
     #mayRead = true;
+    #isWatching = false;
     #isRegistered = false;
     /** @type {Session[]} The last is in use. The cluster may still have the earlier ones, which are lost. */
     #sessions = [];
@@ -146,8 +148,9 @@ export class Registration {
 
     async #follow() {
         const {signal} = this.#closed;
+        void this.#watchKey();
         while (!signal.aborted) {
-            await this.#awaitChange(this.#wake.signal);
+            await new Promise((resolve) => onAbort(this.#wake.signal, () => resolve(undefined)));
             for (let rest = 50, hasWarned = false; !signal.aborted; rest = Math.min(2 * rest, 1000)) {
                 this.#wake = new AbortController();
                 try {
@@ -174,6 +177,7 @@ export class Registration {
         if (owner) {
             this.#seen = owner.revision;
             this.#setRegistered(owner.session === session.id && !session.lost);
+            if (!this.#isWatching) void this.#watchKey();
         } else {
             this.#context.warnOnce(`the registration cannot follow ${this.#key} without the permission to read it`);
         }
@@ -185,27 +189,26 @@ export class Registration {
         return isTaken || (this.registered && this.#confirmed?.value === this.#wanted);
     }
 
-    /**
-     * Returns when the key may have changed. It does not keep Node running.
-     * @param {AbortSignal} signal
-     */
-    async #awaitChange(signal) {
-        const {members} = this.#context;
-        for (let wait = POLL_WAIT, rest = 50; !signal.aborted;) {
-            const request = new Request('GET', `/v1/config/${inPath(this.#key)}${wait ? `?wait=${duration(wait)}` : ''}`,
-                                        undefined, {'If-None-Match': `"${this.#seen}"`});
-            request.isBackground = true;
-            request.waits = members.takesTurns;
+    // Wakes the registration whenever the key may have changed, until reading it is denied. It does not keep Node running.
+    async #watchKey() {
+        const {signal} = this.#closed, feed = new Feed(this.#context, 'key', this.#key, {signal, isBackground: true});
+        this.#isWatching = true;
+        for (let position = '', since = this.#seen; !signal.aborted && this.#isWatching;) {
             try {
-                if (!this.#mayRead) await unlessAborted(new Promise(() => {}), signal);
-                const response = await members.attempt(request, wait + SILENCE, signal);
-                if (response.status !== 304 && revisionIn(response) !== this.#seen) return;
-                [wait, rest] = [POLL_WAIT, 50];
+                if (!position) {
+                    position = await feed.probe();
+                    // Without a revision to start from, only a read can show what has happened before this position.
+                    if (since) position = positionAt(position, since);
+                    else this.#wake.abort();
+                }
+                const batch = await feed.poll(position);
+                position = batch.position;
+                if ([...batch.revisions.keys()].some((revision) => revision > this.#seen)) this.#wake.abort();
             } catch (error) {
-                if (signal.aborted || codeOf(error) === 'key-not-found' || isForbidden(error)) return;
-                // A read that does not wait is not subject to the limit on streams.
-                [wait, rest] = [0, Math.min(2 * rest, 1000)];
-                await unlessAborted(new Promise((resolve) => afterUnref(rest, () => resolve(undefined))), signal).catch(() => {});
+                if (isGone(error)) [position, since] = ['', 0];
+                if (isForbidden(error)) this.#wake.abort();
+                await pause(isGone(error) ? 0 : RETRY_PAUSE, signal, afterUnref).catch(() => {});
+                this.#isWatching = !isForbidden(error) || this.#mayRead;
             }
         }
     }

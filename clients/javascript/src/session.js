@@ -66,7 +66,7 @@ export async function openByAcquire(context, options, patience, queues, acquire)
 async function prepare(context, {ttl, signal, name, onLost}, isOfOneLock, patience) {
     const {platform, members} = context;
     const channel = await unlessAborted(platform.channel(), signal);
-    const lease = new Lease(ttl ?? channel.ttl, () => [platform.now(), (context.clock ?? platform.clock)()]);
+    const lease = new Lease(ttl ?? channel.ttl, context.now);
     lease.confirm(lease.now());  // A retry gets the session of the first attempt.
     const limit = Math.max(Math.min(lease.attemptLimit, patience / members.count), 100);
     /** @param {string} id @param {Request} opening */

@@ -2,6 +2,8 @@
 
 import {Entry, compareNames} from './values.js';
 
+/** @import {Tree} from './tree.js' */
+
 /**
  * Bytes cannot be frozen, so an entry leaves the cache only as a copy.
  * @param {Entry} entry
@@ -13,7 +15,7 @@ export function copyOf({key, value, contentType, revision, version}) {
 export class Snapshot {
     #entries;
 
-    /** @param {number} revision @param {ReadonlyMap<string, Entry>} entries The map must never change. */
+    /** @param {number} revision @param {Tree} entries */
     constructor(revision, entries) {
         this.revision = revision;
         this.size = entries.size;
@@ -28,6 +30,6 @@ export class Snapshot {
     }
 
     [Symbol.iterator]() {
-        return [...this.#entries.values()].sort((one, other) => compareNames(one.key, other.key)).map(copyOf).values();
+        return this.#entries.entries().sort((one, other) => compareNames(one.key, other.key)).map(copyOf).values();
     }
 }

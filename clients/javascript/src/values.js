@@ -1,6 +1,9 @@
 // This module encodes and decodes values without changing their bytes.
 
+/** @import {Change} from '../index.js' */
 /** @import {MemberResponse} from './members.js' */
+
+const decoder = new TextDecoder();
 
 export class Entry {
     /**
@@ -21,13 +24,18 @@ export class Entry {
 
     /** @returns {unknown} */
     json() {
-        return JSON.parse(new TextDecoder().decode(this.value));
+        return JSON.parse(textOf(this.value));
     }
 }
 
 /** Decodes an item of a list, a watch or a transaction. @param {any} item */
 export function entryOf(item) {
     return new Entry(item.key, fromBase64(item.value), item.content_type, item.revision, item.version);
+}
+
+/** Decodes an event of a watch. @param {any} event @returns {Change} */
+export function changeOf(event) {
+    return {key: event.key, entry: event.event === 'put' ? entryOf(event) : null};
 }
 
 /** Decodes the response to a read of one key. @param {string} key @param {MemberResponse} response */
@@ -41,11 +49,35 @@ export function revisionIn({header}) {
     return Number(header('etag').replace(/\D/g, ''));
 }
 
-/** @param {string} base64 */
+/** @param {Uint8Array} bytes */
+export function textOf(bytes) {
+    return decoder.decode(bytes);
+}
+
+/** Copies the pieces into an array that shares its memory with nothing. @param {Uint8Array[]} pieces */
+export function joined(pieces) {
+    const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
+    let at = 0;
+    for (const piece of pieces) {
+        whole.set(piece, at);
+        at += piece.length;
+    }
+    return whole;
+}
+
+/** Older browsers lack the native conversions. @param {string} base64 @returns {Uint8Array} */
 export function fromBase64(base64) {
-    const text = atob(base64), bytes = new Uint8Array(text.length);
-    for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
-    return bytes;
+    return Object(Uint8Array).fromBase64?.(base64) ?? Uint8Array.from(atob(base64), (each) => each.charCodeAt(0));
+}
+
+/** @param {Uint8Array} bytes @returns {string} */
+export function toBase64(bytes) {
+    return Object(bytes).toBase64?.() ?? btoa(oneCharacterEach(bytes));
+}
+
+/** @param {Uint8Array} bytes */
+function oneCharacterEach(bytes) {
+    return Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
 }
 
 /**
@@ -73,7 +105,7 @@ export function compareNames(one, other) {
  * @param {string} text
  */
 export function inHeader(text) {
-    return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
+    return oneCharacterEach(new TextEncoder().encode(text));
 }
 
 /**
@@ -85,13 +117,14 @@ export function kindOf(value) {
 }
 
 /**
- * Bytes are copied, so that a retry sends the same ones.
+ * Bytes are copied, so that a retry sends the same ones. A caller that converts them at once needs no copy.
  * @param {unknown} value @returns {[body: Uint8Array, contentType: string]}
  */
-export function encoded(value) {
-    if (kindOf(value).endsWith('ArrayBuffer')) return encoded(new Uint8Array(/** @type {ArrayBuffer} */ (value)));
+export function encoded(value, copies = true) {
+    if (kindOf(value).endsWith('ArrayBuffer')) return encoded(new Uint8Array(/** @type {ArrayBuffer} */ (value)), copies);
     if (ArrayBuffer.isView(value)) {
-        return [new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice(), 'application/octet-stream'];
+        const bytes = new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+        return [copies ? bytes.slice() : bytes, 'application/octet-stream'];
     }
     if (typeof value === 'string') return [new TextEncoder().encode(value), 'text/plain; charset=utf-8'];
     const json = JSON.stringify(value, (_, each) => {
@@ -114,8 +147,6 @@ export function sent(part) {
     if ('put' in part) return {...part, put: sent(part.put)};
     if (!('value' in part)) return part;
     if ('encoding' in part) throw new TypeError('the encoding field is not supported: pass the value as bytes');
-    const [body, contentType] = encoded(part.value);
-    let text = '';
-    for (let at = 0; at < body.length; at += 8192) text += String.fromCharCode(...body.subarray(at, at + 8192));
-    return {...part, content_type: part.content_type ?? contentType, value: btoa(text), encoding: 'base64'};
+    const [body, contentType] = encoded(part.value, false);
+    return {...part, content_type: part.content_type ?? contentType, value: toBase64(body), encoding: 'base64'};
 }

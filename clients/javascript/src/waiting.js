@@ -81,9 +81,9 @@ export async function withEither(one, other, work) {
 }
 
 /** @param {number} ms @param {AbortSignal} [signal] @returns {Promise<void>} */
-export function pause(ms, signal) {
+export function pause(ms, signal, startTimer = after) {
     return new Promise((resolve, reject) => {
-        const timer = after(ms, () => {
+        const timer = startTimer(ms, () => {
             forget();
             resolve();
         });

@@ -1,24 +1,37 @@
 // This module implements watches and the observation of elections. They send no request until they are iterated.
 
 import {inOrder} from './callbacks.js';
-import {Feed, isGone, positionAt} from './feed.js';
+import {Feed, isGone} from './feed.js';
 import {PATIENCE} from './members.js';
+import {positionAt} from './positions.js';
 import {isSameEntry} from './values.js';
 import {withDeadline} from './waiting.js';
 
 /** @import {Entry, ObserveOptions, Reset, Revision, WatchOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
-/** @import {FeedOptions} from './feed.js' */
+/** @import {FeedOptions, Kind} from './feed.js' */
 
 // A failover that takes less time is not reported as a loss of contact.
 const OUTAGE = 2000;
 
 /**
- * @param {Context} context @param {string} name @param {WatchOptions} options @param {'prefix' | 'key'} kind
+ * @param {Context} context @param {string} name @param {WatchOptions} options @param {Kind} kind
  * @returns {AsyncGenerator<Reset | Revision, void, void>}
  */
-export async function* watch(context, name, {since: position, signal, onContact}, kind = 'prefix') {
+export async function* watch(context, name, {since, signal, onContact}, kind = 'prefix') {
     const feed = new Feed(context, kind, name, {signal, ...contactReports(context, name, onContact)});
+    try {
+        yield* follow(feed, since, signal);
+    } finally {
+        feed.subscription?.end();
+    }
+}
+
+/**
+ * @param {Feed} feed @param {string} [position] @param {AbortSignal} [signal]
+ * @returns {AsyncGenerator<Reset | Revision, void, void>}
+ */
+async function* follow(feed, position, signal) {
     // The time limit keeps a wrong address from looking like an idle watch.
     await withDeadline(PATIENCE, (deadline) => feed.probe(deadline));
     for (let reason = 'start'; ;) {

@@ -459,10 +459,11 @@ def test_caches_stay_ready_when_waiters_use_all_connections_of_a_browser(run: Ru
         setup.ask('PUT', '/v1/locks/deploy?ttl=1m')
         ran = in_node(setup, '''
             const browser = await import('./src/browser/index.js'), fetchPlainly = fetch;
-            let open = 0, most = 0, polls = 0;
+            let open = 0, most = 0, polls = 0, streams = 0;
             globalThis.fetch = (url, options) => {
-                const waits = Number(/wait=[1-9]/.test(url));
-                most = Math.max(most, open += waits);
+                // The stream stays open to the end.
+                const waits = Number(/wait=[1-9]/.test(url)), isStream = url.includes('watch?since=');
+                most = Math.max(most, (open += waits) + (streams ||= isStream));
                 polls += url.includes('since=');
                 return fetchPlainly(url, options).finally(() => open -= waits);
             };
@@ -505,6 +506,30 @@ def test_the_fixture_starts_an_isolated_member_and_removes_it(run: Run, tmp_path
     await_that('the forgotten member has exited', is_closed, 5)
     ran = with_fixture('await startMember();', tmp_path / 'missing')
     assert ran.returncode == 1 and 'GAVELD' in ran.stderr and not list(tmp_path.iterdir()), ran
+
+
+def test_the_keep_alives_of_many_sessions_share_requests(run: Run) -> None:
+    with one_member(run) as setup:
+        driver = setup.driver()
+        assert 'error' not in driver.ask('many', prefix='lock', count=50, ttl=9)
+        sent: list[bytes] = []
+
+        def record(request: bytes) -> Fault:
+            sent.append(request)
+            return Fault.NONE
+
+        driver.faults.choose = record
+        await_that('each session is renewed', lambda: sum(each.count(b'/keepalive') for each in sent) >= 50)
+        assert any(each.count(b'/keepalive') > 1 for each in sent)
+        assert driver.ask('count_held')['count'] == 50
+
+
+@pytest.mark.untimed
+def test_the_units_pass_without_a_member(run: Run) -> None:
+    ran = subprocess.run(['node', Path(__file__).with_name('javascript_units.mjs')], capture_output=True,
+                         text=True, timeout=60,
+                         env={**os.environ, 'GAVEL_SEED': str(run.chance.getrandbits(30))})
+    assert ran.returncode == 0, ran.stdout + ran.stderr
 
 
 @pytest.mark.untimed

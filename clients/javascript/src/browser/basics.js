@@ -1,7 +1,8 @@
 // This module provides a browser's clocks and connections.
 
 import {MemberResponse} from '../members.js';
-import {freeTurn, recordRoundTrip, turn} from './turns.js';
+import {joined} from '../values.js';
+import {freeTurn, lastingTurn, recordRoundTrip, turn} from './turns.js';
 
 /** @import {Basics, Settings, Transport} from '../platform.js' */
 
@@ -16,30 +17,41 @@ export function authorization({token}) {
 /** @param {Settings} settings @returns {Transport} */
 function transport(settings) {
     return {
-        async exchange({url}, {method, target, body, headers, waits, isPoll, isAnonymous}, signal, onProgress) {
+        async exchange({url}, {method, target, body, headers, waits, isPoll, isAnonymous, isStreamed}, signal, onProgress) {
             const began = performance.now();
             const response = await fetch(url + target, {
                 method, body: /** @type {BodyInit | undefined} */ (body), signal, cache: 'no-store',
                 redirect: 'error', headers: {...headers, ...(!isAnonymous && authorization(settings))}});
             if (!waits && !isPoll) recordRoundTrip(performance.now() - began);
-            const pieces = [], reader = response.body?.getReader();
-            while (reader) {
+            const reader = response.body?.getReader();
+            const answer = new MemberResponse(response.status, (name) => response.headers.get(name) ?? '', new Uint8Array());
+            onProgress();
+            if (isStreamed && response.status === 200) {
+                answer.stream = {pieces: piecesOf(reader), close: () => void reader?.cancel().catch(() => {})};
+                return answer;
+            }
+            const pieces = [];
+            for await (const piece of piecesOf(reader)) {
+                pieces.push(piece);
                 onProgress();
-                const {value} = await reader.read();
-                if (!value) break;
-                pieces.push(value);
             }
-            const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
-            let at = 0;
-            for (const piece of pieces) {
-                whole.set(piece, at);
-                at += piece.length;
-            }
-            return new MemberResponse(response.status, (name) => response.headers.get(name) ?? '', whole);
+            answer.body = joined(pieces);
+            return answer;
         },
         close() {},
+        soon: (work) => queueMicrotask(work),
         turn,
         freeTurn,
+        lastingTurn,
         recordRoundTrip,
     };
+}
+
+/** Not every browser can iterate over a body. @param {ReadableStreamDefaultReader<Uint8Array>} [reader] */
+async function* piecesOf(reader) {
+    try {
+        for (let piece; (piece = (await reader?.read())?.value);) yield piece;
+    } finally {
+        reader?.cancel().catch(() => {});
+    }
 }

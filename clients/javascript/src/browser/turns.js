@@ -6,6 +6,8 @@ import {after, onAbort} from '../waiting.js';
 /** @import {Turn} from '../platform.js' */
 
 const AT_ONCE = 3;
+// A stream never yields its connection, and all tabs share the six, so an origin has at most this many.
+const STREAMS = 2;
 const SHORTEST_TURN = 1000;
 
 /** @type {(() => void)[]} */
@@ -48,6 +50,29 @@ export function freeTurn() {
         running--;
         advance();
     }};
+}
+
+// Web Locks count the streams of all tabs. A page that is not a secure context has none, and polls instead.
+export async function lastingTurn() {
+    for (let slot = 0; slot < STREAMS; slot++) {
+        const release = await tryWebLock(`gavel-stream-${slot}`).catch(() => undefined);
+        if (!release) continue;
+        const free = freeTurn();
+        if (!free) release();
+        return free && {end() {
+            release();
+            free.end();
+        }};
+    }
+    return undefined;
+}
+
+/** Resolves to the function that releases it. @param {string} name @returns {Promise<(() => void) | undefined>} */
+function tryWebLock(name) {
+    return new Promise((resolve, reject) => {
+        navigator.locks.request(name, {ifAvailable: true}, (lock) =>
+            new Promise((release) => lock ? resolve(() => release(undefined)) : release(resolve(undefined)))).catch(reject);
+    });
 }
 
 /** @returns {Turn} */

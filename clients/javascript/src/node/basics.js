@@ -4,10 +4,12 @@ import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
 import {uptime} from 'node:os';
+import {setImmediate} from 'node:timers';
 import tls from 'node:tls';
 
 import {TlsFailure} from '../errors.js';
 import {MemberResponse, LONGEST_WAIT} from '../members.js';
+import {joined} from '../values.js';
 import {onAbort} from '../waiting.js';
 import {Credentials, remembering} from './credentials.js';
 import {addressesOf, dial} from './dial.js';
@@ -19,7 +21,7 @@ import {checkRevocation} from './revocation.js';
 /** @import {Request} from '../members.js' */
 /** @import {Basics, Settings, Transport} from '../platform.js' */
 
-const MOST_IDLE_CONNECTIONS = 64;
+const MOST_IDLE_CONNECTIONS = 256;
 // The clock of the day may move this far from the monotonic one before a suspension is suspected.
 const DRIFT = 5;
 
@@ -122,11 +124,12 @@ function transport(settings, warnOnce) {
                     request.credentials = {token, files};
                     if (request.isBackground) socket.unref();
                 });
-                return complete(outgoing, request.body, signal, onProgress);
+                return complete(outgoing, request, signal, onProgress);
             };
             return handshakes ? handshakes.admit(send, signal, onProgress) : send();
         },
         close,
+        soon: setImmediate,
         leave: ({url}) => closeIdle(pools.get(url)?.agent),
         renew: settings.tokenFile || settings.ca || settings.cert ? renew : undefined,
         jwt: settings.jwtFile ? () => credentials.jwt() : undefined,
@@ -136,10 +139,10 @@ function transport(settings, warnOnce) {
 
 /**
  * Sends the body and reads the response.
- * @param {http.ClientRequest} request @param {Uint8Array | undefined} body @param {AbortSignal} signal
+ * @param {http.ClientRequest} request @param {Request} content @param {AbortSignal} signal
  * @param {() => void} onProgress @returns {Promise<MemberResponse>}
  */
-function complete(request, body, signal, onProgress) {
+function complete(request, {body, isStreamed}, signal, onProgress) {
     return new Promise((resolve, reject) => {
         const fail = (/** @type {Error} */ error) => {
             reject(classify(error, request.socket));
@@ -151,11 +154,15 @@ function complete(request, body, signal, onProgress) {
             const pieces = [];
             const header = (/** @type {string} */ name) => String(response.headers[name] ?? '');
             onProgress();
+            if (isStreamed && response.statusCode === 200) {
+                const stream = {pieces: response, close: () => response.destroy()};
+                return resolve(Object.assign(new MemberResponse(200, header, new Uint8Array()), {stream}));
+            }
             response.on('error', fail).on('data', (piece) => {
                 pieces.push(piece);
                 onProgress();
             }).on('end', () => {
-                resolve(new MemberResponse(response.statusCode ?? 0, header, new Uint8Array(Buffer.concat(pieces))));
+                resolve(new MemberResponse(response.statusCode ?? 0, header, joined(pieces)));
             });
         });
         request.end(body);

@@ -14,6 +14,8 @@ import {authoritiesIn, chainIn, keyIn, textOf} from './pem.js';
 const TOKEN = /^gavel_[\da-f]{16}_[\da-f]{32,128}$/i;
 const JWT = /^[\w=-]+\.[\w=-]+\.[\w=-]+$/, JWT_IN_PATH = /eyJ[\w=-]+\.eyJ/;
 const LONGEST_JWT = 16 << 10;
+// The clients of one process may use different files.
+const REMEMBERED = 8;
 const NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET';
 const JWT_AS_TOKEN = 'contains a JWT, not an access token; use jwtFile or GAVEL_JWT_FILE';
 const EMPTY_AND_DENIED = 'is empty, and the cluster denies the request without an access token';
@@ -24,16 +26,17 @@ const isPair = remembering((/** @type {string} */ cert, /** @type {string} */ ke
     new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)));
 
 /**
- * Returns a function that repeats its last result for equal arguments.
+ * Returns a function that repeats its recent results for equal arguments.
  * @template {unknown[]} Arguments @template Result
  * @param {(...given: Arguments) => Result} compute @returns {(...given: Arguments) => Result}
  */
 export function remembering(compute) {
-    /** @type {{given: Arguments, result: Result} | undefined} */
-    let last;
+    /** @type {{given: Arguments, result: Result}[]} */
+    let recent = [];
     return (...given) => {
-        if (!last || !isDeepStrictEqual(given, last.given)) last = {given, result: compute(...given)};
-        return last.result;
+        const found = recent.find((each) => isDeepStrictEqual(given, each.given)) ?? {given, result: compute(...given)};
+        recent = [found, ...recent.filter((each) => each !== found)].slice(0, REMEMBERED);
+        return found.result;
     };
 }
 
