@@ -63,7 +63,7 @@ func readPart(in *bufio.Reader) (int, *response, error) {
 		return 0, nil, errMalformedPart
 	}
 	got.status = int(status)
-	got.body, err = readAll(in, int64(length))
+	got.body, err = readAll(in, int64(length), nil)
 	return int(index), &got.response, err
 }
 

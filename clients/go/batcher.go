@@ -25,13 +25,15 @@ const (
 	largestBatch = 1<<20 - largestPart
 	// longestGathering keeps callers that compute for long between their calls from delaying the others.
 	longestGathering = 500 * time.Microsecond
+	// keepAliveGathering is the time in which the sessions of one tick wake. They send early, so this delays nothing.
+	keepAliveGathering = 2 * time.Millisecond
 	// unbatchedFor is how long a link sends single requests after a batch was rejected.
 	unbatchedFor = time.Minute
 )
 
 // A batcher gathers the requests of one lane and link that are ready at the same time.
 //
-// The first caller leads a batch. It waits for neither a timer nor a response, but it lets the goroutines run that
+// The first caller leads a batch. A call waits for neither a timer nor a response, but it lets the goroutines run that
 // can: those that an earlier batch has just woken, and once all others. It sends its request singly if none has joined.
 type batcher struct {
 	callers atomic.Int32 // This many goroutines are in send.
@@ -43,7 +45,7 @@ type batcher struct {
 }
 
 func (b *batcher) send(ctx context.Context, to *link, r *request, e envelope, limit time.Duration) (*response, error) {
-	isAlone := b.callers.Add(1) == 1
+	isAlone := b.callers.Add(1) == 1 && r.lane == callLane
 	defer b.callers.Add(-1)
 	if isAlone || partSize(r) > largestPart {
 		return to.exchange(ctx, r, e, limit)
@@ -52,7 +54,7 @@ func (b *batcher) send(ctx context.Context, to *link, r *request, e envelope, li
 	p := &part{request: r, done: make(chan struct{})}
 	shared, leads := b.add(p, e)
 	if leads {
-		b.gather(shared)
+		b.gather(shared, r.lane)
 		if len(shared.parts) > 1 {
 			go shared.run(to)
 		} else {
@@ -90,10 +92,13 @@ func (b *batcher) add(p *part, e envelope) (_ *batch, leads bool) {
 }
 
 // gather returns when no further part can join the batch.
-func (b *batcher) gather(shared *batch) {
-	if b.waking.Load() > 0 {
+func (b *batcher) gather(shared *batch, l lane) {
+	switch {
+	case l == keepAliveLane:
+		time.Sleep(keepAliveGathering)
+	case b.waking.Load() > 0:
 		<-shared.gathered
-	} else {
+	default:
 		runtime.Gosched()
 	}
 	b.mutex.Lock()

@@ -80,7 +80,8 @@ type Client struct {
 	log       *log.Logger
 	defaults  clientConfig
 
-	keepAlives        *members      // All sessions leave a member together.
+	keepAlives        *members // All sessions leave a member together.
+	suspends          suspendDetector
 	keepAliveSlots    chan struct{} // This has an element for each keep-alive that has just been sent.
 	enclosingSessions string        // These are the sessions of the `gavel lock` commands that run this process.
 
@@ -112,7 +113,7 @@ func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error)
 	}
 	c := &Client{members: &members{cluster: cluster}, clock: settings.Clock, log: settings.Log, defaults: config,
 		keepAlives: &members{cluster: cluster}, keepAliveSlots: make(chan struct{}, mostKeepAlives), enclosingSessions: enclosing}
-	c.sequencer, c.feed = &sequencer{client: c}, newFeed(c)
+	c.sequencer, c.feed, c.suspends.client = &sequencer{client: c}, newFeed(c), c
 	if cluster.files.jwt.path != "" {
 		cluster.signIn = &signIn{client: c, file: &cluster.files.jwt}
 	}

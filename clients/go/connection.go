@@ -10,6 +10,7 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -72,6 +73,9 @@ func (l *link) exchange(ctx context.Context, r *request, e envelope, limit time.
 		return got, err
 	}
 	began := got.stream.began
+	if r.isBulk {
+		got.body, _ = spareBodies.Get().([]byte)
+	}
 	if err := got.readBody(); err != nil {
 		return nil, err
 	}
@@ -192,21 +196,32 @@ func (a *response) readBody() (err error) {
 	b := a.stream
 	defer b.close()
 	a.stream = nil
-	a.body, err = readAll(b, b.length)
+	a.body, err = readAll(b, b.length, a.body)
 	return err
 }
 
-// readAll reads length bytes, or up to the end if the length is negative.
-func readAll(from io.Reader, length int64) ([]byte, error) {
+// spareBodies saves a long list from allocating and clearing memory for each page.
+var spareBodies sync.Pool
+
+// recycle gives up the body of a bulk request. The body of an error is part of the Error, and must be kept.
+func (a *response) recycle() {
+	spareBodies.Put(a.body)
+	a.body = nil
+}
+
+// readAll reads length bytes, or up to the end if the length is negative. It overwrites spare, which may be nil.
+func readAll(from io.Reader, length int64, spare []byte) ([]byte, error) {
 	if 0 <= length && length <= largestReservation {
-		body := make([]byte, length)
-		_, err := io.ReadFull(from, body)
-		return body, err
+		if spare == nil || int64(cap(spare)) < length {
+			spare = make([]byte, length)
+		}
+		_, err := io.ReadFull(from, spare[:length])
+		return spare[:length], err
 	}
 	if length > 0 {
 		from = io.LimitReader(from, length)
 	}
-	var body bytes.Buffer
+	body := bytes.NewBuffer(spare[:0])
 	count, err := body.ReadFrom(from)
 	if err == nil && count < length {
 		err = io.ErrUnexpectedEOF

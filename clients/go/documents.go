@@ -26,10 +26,10 @@ func (j *jsonReader) entries() []*Entry {
 	if j.takeWord("null") {
 		return nil
 	}
-	entries, likelyType := []*Entry{}, ""
+	entries, known, likelyType := []*Entry{}, layout{}, ""
 	j.array(func() {
 		entry := &Entry{}
-		j.object(func(name []byte) { j.entryField(name, entry, likelyType) })
+		j.objectLike(&known, func(name []byte) { j.entryField(name, entry, likelyType) })
 		entries, likelyType = append(entries, entry), entry.ContentType
 	})
 	return entries
@@ -89,10 +89,10 @@ func decodePoll(text []byte) (p pollResponse, err error) {
 		case "more":
 			p.hasMore = j.boolean()
 		case "events":
-			likelyType := ""
+			known, likelyType := layout{}, ""
 			j.array(func() {
 				e := event{Entry: &Entry{}}
-				j.object(func(name []byte) {
+				j.objectLike(&known, func(name []byte) {
 					if string(name) == "event" {
 						e.isPut = j.stringLike("put") == "put"
 					} else {

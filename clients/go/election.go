@@ -107,6 +107,7 @@ func readLeader(ctx context.Context, p *poller, name string) (delivery, error) {
 	got, err := p.get(ctx, "/v1/config/"+quote(name))
 	if err == nil {
 		change.Entry = &Entry{}
+		got.body = cloneBytes(got.body) // A recycled body may be much larger than the value.
 		*change.Entry, err = entryOf(name, got)
 	}
 	if err != nil && !errors.Is(err, ErrNotFound) {

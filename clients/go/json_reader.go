@@ -3,8 +3,10 @@ package gavel
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/binary"
 	"encoding/json"
 	"math"
+	"math/bits"
 	"unicode/utf8"
 )
 
@@ -100,26 +102,57 @@ func (j *jsonReader) object(field func(name []byte)) {
 	}
 }
 
+// A layout has the text before each value of the previous object. The next one in an array usually has the same.
+type layout []struct{ lead, name []byte }
+
+// objectLike is object, but recognises a field of the layout with one comparison.
+func (j *jsonReader) objectLike(known *layout, field func(name []byte)) {
+	for i := 0; ; i++ {
+		start := j.at
+		if i > 0 && i < len(*known) && bytes.HasPrefix(j.text[start:], (*known)[i].lead) {
+			j.at += len((*known)[i].lead)
+		} else if i == 0 && j.begin('{', '}') || i > 0 && j.next('}') {
+			if i == len(*known) {
+				*known = append(*known, layout{{}}...)
+			}
+			(*known)[i].name = j.quoted()
+			j.expect(':')
+			(*known)[i].lead = j.text[start:j.at]
+		} else {
+			return
+		}
+		field((*known)[i].name)
+	}
+}
+
 func (j *jsonReader) array(element func()) {
 	for more := j.begin('[', ']'); more; more = j.next(']') {
 		element()
 	}
 }
 
-// isPlain is true for the bytes that stand for themselves in a string.
-var isPlain = func() (table [256]bool) {
-	for c := ' '; c < utf8.RuneSelf; c++ {
-		table[c] = c != '"' && c != '\\'
+// plainLength counts the leading bytes that stand for themselves in a string. It looks at eight at a time, and ignores
+// the last seven of the text.
+func plainLength(text []byte) (length int) {
+	const ones, signs = 0x0101010101010101, 0x8080808080808080
+	for ; length+8 <= len(text); length += 8 {
+		// A subtraction sets the sign of a byte that is below the subtrahend. A borrow affects only later bytes.
+		word := binary.LittleEndian.Uint64(text[length:])
+		if special := (word | (word - ' '*ones) | ((word ^ '"'*ones) - ones) | ((word ^ '\\'*ones) - ones)) & signs; special != 0 {
+			return length + bits.TrailingZeros64(special)/8
+		}
 	}
-	return table
-}()
+	return length
+}
 
 // quoted returns the contents of a string, which may be a part of the text.
 func (j *jsonReader) quoted() []byte {
 	j.expect('"')
-	text, start, end := j.text, j.at, j.at
-	for end < len(text) && isPlain[text[end]] {
-		end++
+	text, start := j.text, j.at
+	end := start + plainLength(text[start:])
+	if end < len(text) && text[end] == '"' {
+		j.at = end + 1
+		return text[start:end]
 	}
 	isEscaped := false
 	for plainEnd := end; end < len(text); end++ {
@@ -131,7 +164,7 @@ func (j *jsonReader) quoted() []byte {
 			isEscaped = true // The standard library rejects it.
 		case c == '"':
 			j.at = end + 1
-			if end == plainEnd || !isEscaped && utf8.Valid(text[plainEnd:end]) {
+			if !isEscaped && utf8.Valid(text[plainEnd:end]) {
 				return text[start:end]
 			}
 			return j.unescape(text[start-1 : end+1])
@@ -168,28 +201,20 @@ func (j *jsonReader) base64() []byte {
 		return nil
 	}
 	if j.peek() == '"' {
-		// Decoding validates the string, except that it would skip line breaks. Those make the value too short.
 		rest := j.text[j.at+1:]
-		if end := bytes.IndexByte(rest, '"'); end >= 0 && end%4 == 0 {
-			value, isValid := decodeBase64(rest[:end])
-			if isValid && base64.RawStdEncoding.EncodedLen(len(value)) == len(bytes.TrimRight(rest[:end], "=")) {
+		if end := bytes.IndexByte(rest, '"'); end >= 0 {
+			if value := decodePlainBase64(rest[:end]); value != nil {
 				j.at += end + len(`""`)
 				return value
 			}
 		}
 	}
-	value, isValid := decodeBase64(j.quoted())
-	if !isValid || j.err != nil {
+	value, err := base64.StdEncoding.DecodeString(string(j.quoted()))
+	if err != nil || j.err != nil {
 		j.fail()
 		return nil
 	}
 	return value
-}
-
-func decodeBase64(text []byte) (_ []byte, isValid bool) {
-	value := make([]byte, base64.StdEncoding.DecodedLen(len(text)))
-	count, err := base64.StdEncoding.Decode(value, text)
-	return value[:count], err == nil
 }
 
 func (j *jsonReader) integer() (number int64) {
@@ -197,16 +222,16 @@ func (j *jsonReader) integer() (number int64) {
 		return 0
 	}
 	isNegative := j.take('-')
-	start := j.at
-	for ; j.at < len(j.text) && '0' <= j.text[j.at] && j.text[j.at] <= '9'; j.at++ {
-		digit := int64(j.text[j.at] - '0')
-		if number > (math.MaxInt64-digit)/10 || number == 0 && j.at > start {
+	digits, count := j.text[j.at:], 0
+	for ; count < len(digits) && digits[count]-'0' <= 9; count++ {
+		digit := int64(digits[count] - '0')
+		if count >= 18 && number > (math.MaxInt64-digit)/10 {
 			j.fail()
 			return 0
 		}
 		number = 10*number + digit
 	}
-	if j.at == start {
+	if j.at += count; count == 0 || count > 1 && digits[0] == '0' {
 		j.fail()
 	}
 	if isNegative {
@@ -241,15 +266,16 @@ func (j *jsonReader) skip() {
 }
 
 func (j *jsonReader) skipNumber() {
-	start, isWhole := j.at, true
-	for ; j.at < len(j.text); j.at++ {
-		if c := j.text[j.at]; c == '-' || c == '+' || c == '.' || c == 'e' || c == 'E' {
+	number, length, isWhole := j.text[j.at:], 0, true
+	for ; length < len(number); length++ {
+		if c := number[length]; c-'0' > 9 {
+			if c != '-' && c != '+' && c != '.' && c != 'e' && c != 'E' {
+				break
+			}
 			isWhole = false
-		} else if c < '0' || c > '9' {
-			break
 		}
 	}
-	number := j.text[start:j.at]
+	number, j.at = number[:length], j.at+length
 	if isPositive := isWhole && len(number) > 0 && number[0] != '0'; !isPositive && !json.Valid(number) {
 		j.fail()
 	}

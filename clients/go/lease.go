@@ -56,12 +56,13 @@ func (s *Session) checkExpiry() (age time.Duration) {
 
 // keepAlive continues after a loss, so that no other client gets the lock while the work still runs.
 func (s *Session) keepAlive(ctx context.Context) {
+	sleeper := s.client.suspends.newSleeper()
+	defer sleeper.close()
 	for ctx.Err() == nil && !s.isOver() {
 		// A keep-alive is sent at the last tick before it is due, so that those of many sessions share a batch.
 		tick := longer(s.dueAt()/keepAliveTicks, time.Millisecond)
 		if left := floorToTick(s.timeUntil(s.dueAt()), tick); left > 0 {
-			// A timer does not advance while the machine is suspended.
-			pause(ctx, shorter(left, floorToTick(time.Second, time.Second)), nil)
+			sleeper.pause(ctx, left, nil)
 		} else if s.sendKeepAlive(ctx) != nil {
 			pause(ctx, shorter(s.ttl/60, time.Second/2), nil)
 		}
@@ -157,6 +158,8 @@ func (s *Session) reconcile(ctx context.Context, renewed renewal) {
 
 // watch detects the expiry of the lease. It never blocks, so a hanging DNS server or logger cannot delay that.
 func (s *Session) watch(ctx context.Context) {
+	sleeper := s.client.suspends.newSleeper()
+	defer sleeper.close()
 	for wasInJeopardy := false; ctx.Err() == nil; {
 		s.mutex.Lock()
 		age, changed := s.checkExpiry(), s.changed
@@ -165,13 +168,13 @@ func (s *Session) watch(ctx context.Context) {
 		}
 		s.mutex.Unlock()
 		wasInJeopardy = age >= s.jeopardyAt()
-		rest := floorToTick(time.Second, time.Second)
+		rest := forever
 		for _, mark := range []time.Duration{s.jeopardyAt(), s.lostAt()} {
 			if mark > age {
 				rest = shorter(rest, mark-age)
 			}
 		}
-		pause(ctx, rest, changed)
+		sleeper.pause(ctx, rest, changed)
 	}
 }
 

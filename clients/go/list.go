@@ -10,10 +10,10 @@ func (c *Client) Entries(ctx context.Context, prefix string) func(yield func(Ent
 	return func(yield func(Entry, error) bool) {
 		err := lister{
 			fetch: func(ctx context.Context, target string) (*response, error) {
-				return c.members.call(ctx, newRequest("GET", target), usualPatience, usualAttempt)
+				return c.members.call(ctx, newBulkRequest(target), usualPatience, usualAttempt)
 			},
 			prefetch: func(ctx context.Context, target string) (*response, error) {
-				return c.members.attempt(ctx, newRequest("GET", target), usualAttempt)
+				return c.members.attempt(ctx, newBulkRequest(target), usualAttempt)
 			},
 		}.forEachPage(ctx, prefix, func(p page) bool {
 			for _, entry := range p.entries {
@@ -43,9 +43,10 @@ func (l lister) forEachPage(ctx context.Context, prefix string, take func(page) 
 		linked := linkedCursor(got)
 		var p page
 		var wantsMore bool
-		text := got.body
+		current := got
 		use := func() bool {
-			p, err = decodePage(text)
+			p, err = decodePage(current.body)
+			current.recycle()
 			wantsMore = err == nil && take(p) && p.nextCursor != ""
 			return wantsMore
 		}

@@ -30,8 +30,8 @@ func forEachMutation(sample string, check func(text []byte)) {
 }
 
 func TestAPageIsDecodedAsEncodingJSONWould(t *testing.T) {
-	forEachMutation(`{"revision":17,"items":[{"key":"a/ü\"","value":"AAEC/w==","content_type":"text/plain","revision":3,
-		"version":-10,"x":[1.5e3,{"y":null},false,"\t",0]},{"key":"b","value":"","content_type":null},{"value":"QU\/D"}],
+	forEachMutation(`{"revision":17,"items":[{"key":"a/ü\"","value":"AAEC/w+9azAZ09AAEC/w+9Zz/w==","content_type":"text/plain","revision":3,
+		"version":-10,"x":[1.5e3,{"y":null},false,"\t",0]},{"key":"b","value":"","content_type":null},{"key":"c","value":"QUI=","content_type":"x"},{"value":"QU\/D"}],
 		"next_cursor":"abc"}`, func(text []byte) {
 		// With a map, names are case-sensitive.
 		var document map[string]json.RawMessage

@@ -115,6 +115,7 @@ func (p *poller) pollOnce(ctx context.Context, since string, wait time.Duration)
 	var polled pollResponse
 	if err == nil {
 		polled, err = decodePoll(got.body)
+		got.recycle()
 	}
 	if err != nil {
 		return delivery{}, err
@@ -163,7 +164,7 @@ func (p *poller) get(ctx context.Context, target string) (got *response, err err
 }
 
 func (p *poller) attempt(ctx context.Context, target string, wait time.Duration) (*response, error) {
-	r := newRequest("GET", target)
+	r := newBulkRequest(target)
 	r.silence, r.failsFast = p.silence, p.isForCache
 	began := time.Now()
 	got, err := p.members.attempt(ctx, r, wait+p.silence)

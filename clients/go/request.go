@@ -30,6 +30,7 @@ type request struct {
 	silence        time.Duration // If set, this limits connecting, and each pause within the response.
 	isQueued       bool          // The response comes only when a lock is granted.
 	isStream       bool          // The body of a 200 response is left open.
+	isBulk         bool          // The body may be read into one that was recycled.
 	failsFast      bool          // A 401 does not wait for renewed credentials, because the caller retries anyway.
 
 	connection atomic.Pointer[connection] // The latest attempt got this, if any.
@@ -69,6 +70,10 @@ func (f *fields) Set(name, value string) {
 }
 
 func newRequest(method, target string) *request { return &request{method: method, target: target} }
+
+func newBulkRequest(target string) *request {
+	return &request{method: "GET", target: target, isBulk: true}
+}
 
 // newBatchable returns a request that never waits, and may therefore share a batch with others of its lane.
 func newBatchable(l lane, method, target string) *request {
