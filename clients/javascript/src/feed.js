@@ -5,7 +5,7 @@ import {GavelError, Silence, Unavailable, codeOf, moreInformative} from './error
 import {Request, duration, inPath} from './members.js';
 import {positionAt, revisionOf} from './positions.js';
 import {pages} from './reading.js';
-import {changeOf, entryIn, entryOf} from './values.js';
+import {LazyEntry, changeOf, entryIn, entryOf} from './values.js';
 import {after, afterUnref, pause, unlessAborted} from './waiting.js';
 
 /** @import {Change, Entry} from '../index.js' */
@@ -125,9 +125,11 @@ export class Feed {
     /** @param {AbortSignal} [deadline] */
     async #readPrefix(deadline) {
         const found = {revision: 0, pages: /** @type {Entry[][]} */ ([])};
+        /** @type {(item: any) => any} */
+        const decode = this.#options.isForCache ? (item) => new LazyEntry(item) : entryOf;
         for await (const page of pages(this.#context.members, this.#name, (request) => this.#fetch(request, deadline))) {
             found.revision = page.revision;
-            found.pages.push(page.items.map(entryOf));
+            found.pages.push(page.items.map(decode));
         }
         return found;
     }

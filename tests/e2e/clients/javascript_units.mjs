@@ -14,7 +14,7 @@ import {MemberResponse} from '../../../clients/javascript/src/members.js';
 import {CacheFile} from '../../../clients/javascript/src/node/cache_file.js';
 import {EventParser} from '../../../clients/javascript/src/stream.js';
 import {Tree} from '../../../clients/javascript/src/tree.js';
-import {Entry} from '../../../clients/javascript/src/values.js';
+import {Entry, fromBase64, toBase64} from '../../../clients/javascript/src/values.js';
 
 let state = Number(process.env.GAVEL_SEED ?? 1) % 2147483646 + 1;
 const below = (limit) => (state = state * 48271 % 2147483647) % limit;
@@ -86,6 +86,14 @@ test('a stream yields whole revisions wherever the bytes are split', () => {
         assert.deepEqual(parsedInPieces(parser, bytesOf(round % 2 ? text : text.replaceAll('\n', '\r\n'))), steps);
         assert.ok(parser.isInRevision);
     }
+});
+
+test('base64 keeps the bytes at every length', () => {
+    for (let length = 0; length < 100; length++) {
+        const bytes = Uint8Array.from({length}, () => below(256));
+        assert.deepEqual(fromBase64(toBase64(bytes)), bytes);
+    }
+    assert.throws(() => fromBase64('a!b='));
 });
 
 test('a tree equals a map, and its earlier versions never change', () => {

@@ -54,11 +54,12 @@ def test_a_page_with_ten_waiters_starves_neither_them_nor_its_keep_alives(run: R
     with page_for(run, PLAIN) as (page, setup):
         page.run('''
             const fetchPlainly = fetch;
-            let open = 0;
+            let open = 0, streams = 0;
             Object.assign(window, {most: 0, served: [], seen: new Set()});
             window.fetch = (url, options) => {
                 const waits = Number(/wait=(10m|1500ms)/.test(url));
-                most = Math.max(most, open += waits);
+                streams ||= url.includes('watch?since=');  // The stream stays open to the end.
+                most = Math.max(most, (open += waits) + streams);
                 return fetchPlainly(url, options).finally(() => open -= waits);
             };
             window.first = await gavel.acquire('deploy', {ttl: 3000});
@@ -73,6 +74,28 @@ def test_a_page_with_ten_waiters_starves_neither_them_nor_its_keep_alives(run: R
         assert setup.await_queue(8) == order
         assert page.run('return first.release()')
         assert page.run('await Promise.all(waiters); return [served, most]') == [order, 3]
+
+
+def test_a_page_shares_a_stream_and_batches_but_never_gives_streams_all_its_connections(run: Run) -> None:
+    with page_for(run, PLAIN) as (page, setup):
+        page.run('''
+            const fetchPlainly = fetch;
+            window.sent = [];
+            window.fetch = (url, options) => (sent.push(url), fetchPlainly(url, options));
+            window.keys = [...'abcdefghij'];
+            window.opened = await Promise.all(keys.map((prefix) => gavel.cache(prefix)));''')
+        await_that('all caches have joined', lambda: page.run('''
+            sent.length = 0;
+            const revisions = await Promise.all(keys.map((key) => gavel.put(key, key)));
+            await Promise.all(opened.map((cache, at) => cache.waitFor(revisions[at])));
+            return sent.map((url) => new URL(url).pathname);''') == ['/v1/batch'])
+        assert page.run('return opened.every((cache, at) => cache.get(keys[at]).text() === keys[at])')
+        assert page.run(f'''
+            const endpoints = '127.0.0.1:{setup.cluster.members[0].port}';
+            const others = await Promise.all(keys.map(() => new gavel.constructor({{endpoints}}).cache('')));
+            const revision = await gavel.put('other', '');
+            await Promise.all(others.map((cache) => cache.waitFor(revision)));
+            return (await navigator.locks.query()).held.length;''') == 2
 
 
 def test_a_block_of_a_page_must_handle_its_loss_and_learns_who_ended_it(run: Run) -> None:

@@ -8,7 +8,7 @@ import {open, readFile, readlink, realpath, rename, rm, stat} from 'node:fs/prom
 import {dirname, resolve} from 'node:path';
 
 import {GavelError} from '../errors.js';
-import {entryOf, toBase64} from '../values.js';
+import {LazyEntry, entryOf, toBase64} from '../values.js';
 import {afterUnref} from '../waiting.js';
 
 /** @import {Change, Entry} from '../../index.js' */
@@ -156,9 +156,10 @@ function lineOf(document) {
     return Buffer.from(`${JSON.stringify(document)}\n`);
 }
 
-/** @param {Entry} entry */
-function itemOf({key, value, contentType, revision, version}) {
-    return {key, value: toBase64(value), content_type: contentType, revision, version};
+/** @param {Entry | LazyEntry} entry */
+function itemOf(entry) {
+    const {key, contentType, revision, version} = entry;
+    return {key, value: entry instanceof LazyEntry ? entry.base64 : toBase64(entry.value), content_type: contentType, revision, version};
 }
 
 /** Unlike realpath(), this also follows a link whose target is missing. @param {string} path @returns {Promise<string>} */
