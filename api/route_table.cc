@@ -35,7 +35,8 @@ constexpr std::string_view watches[] = {"prefix",        "key",         "locks",
 constexpr std::string_view streams[] = {"prefix",      "key",      "locks",         "members",
                                         "since",       "snapshot", "last_event_id", "heartbeat",
                                         "consistency", "values"};
-constexpr std::string_view feeds[] = {"since", "snapshot", "heartbeat", "consistency", "values"};
+constexpr std::string_view feeds[] = {"since",     "snapshot",    "last_event_id",
+                                      "heartbeat", "consistency", "values"};
 constexpr std::string_view encoded[] = {"values"};
 constexpr std::string_view watches_many[] = {"prefix", "key", "locks"};
 constexpr std::string_view pulses[] = {"prefix", "key", "locks", "lock", "session", "members"};
@@ -108,7 +109,9 @@ constexpr std::array rows{
         .with_conditions(guarded),
     Route(get, "/v1/watch", watch, any_caller, consumes::stream | consumes::poll)
         .with_parameters(watches, watches_many),
-    Route(post, "/v1/watch", watch, any_caller, consumes::stream).with_parameters(feeds).with_body(),
+    Route(post, "/v1/watch", watch, any_caller, consumes::stream)
+        .with_parameters(feeds)
+        .with_body(),
     Route(get, "/v1/events", stream_events, any_caller, consumes::stream)
         .with_parameters(streams, watches_many),
     Route(get, "/v1/pulse", get_pulse, any_caller, consumes::stream)

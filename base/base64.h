@@ -16,6 +16,7 @@ std::string base64url(std::string_view bytes);
 std::optional<std::string> decode_base64url(std::string_view text);
 
 std::string base64(std::string_view bytes);
+void append_base64(std::string& onto, std::string_view bytes);
 // None: it is not what base64() writes (RFC 4648, section 4), padding included.
 std::optional<std::string> decode_base64(std::string_view text);
 

@@ -19,8 +19,9 @@ bool lacks_room(const Outcome& outcome) {
 
 bool is_passing(const Outcome& outcome) {
     const auto passes = []<class T>(const T&) {
-        static_assert(Success<T> + KeptRefusal<T> + LackOfRoom<T> + Outdated<T> + Unfinished<T> == 1,
-                      "an outcome stands in one list of outcomes.h");
+        static_assert(
+            Success<T> + KeptRefusal<T> + LackOfRoom<T> + Outdated<T> + Unfinished<T> == 1,
+            "an outcome stands in one list of outcomes.h");
         return LackOfRoom<T> || Outdated<T> || Unfinished<T>;
     };
     return std::visit(passes, outcome) && !is_rollback_conflict(outcome);

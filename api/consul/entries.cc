@@ -7,7 +7,6 @@
 #include "api/http.h"
 #include "api/json/schema_book.h"
 #include "api/write/validation.h"
-#include "base/base64.h"
 #include "base/exhaustive.h"
 #include "base/hash.h"
 #include "base/hex.h"
@@ -20,7 +19,7 @@ void write_entry(JsonWriter& json, const statemachine::KeyValue& key, bool with_
     static_assert(fields_of<statemachine::KeyMarks> == 3);
     json.open('{').number("LockIndex", key.marks.lock_index).text("Key", key.key);
     json.number("Flags", key.marks.flags).key("Value");
-    with_value && !key.value.empty() ? json.text(base64(key.value.view())) : json.null();
+    with_value && !key.value.empty() ? json.base64(key.value.view()) : json.null();
     if (key.marks.holder != 0) json.text("Session", uuid_of(key.marks.holder));
     json.number("CreateIndex", key.created).number("ModifyIndex", key.modified).close('}');
 }

@@ -95,10 +95,17 @@ bool is_truncated(std::string_view json) {
 
 // Moves the string at the start of `json` to `out`, with Go's escapes.
 void copy_string(std::string_view& json, std::string& out) {
+    static constexpr auto is_special = [] {
+        std::array<bool, 256> table{};
+        for (const char c : std::string_view("\"\\<>&\xE2"))
+            table[static_cast<unsigned char>(c)] = true;
+        return table;
+    }();
     out += '"';
     std::size_t at = 1;
     for (;; ++at) {
-        const std::size_t special = json.find_first_of("\"\\<>&\xE2", at);
+        std::size_t special = at;
+        while (!is_special[static_cast<unsigned char>(json[special])]) ++special;
         out.append(json.substr(at, special - at));
         at = special;
         const auto rest = json.substr(at);

@@ -129,7 +129,19 @@ public:
         std::string after;
         std::size_t size = 0;
         for (const auto& range : scope_) {
-            while (const auto key = first_key_in(state_, range, after)) {
+            std::vector<Ptr<KeyValue>> ahead;  // The next key is the last one.
+            const auto next_key = [&]() -> Ptr<KeyValue> {
+                // Without a separator no key is skipped, so one search finds many.
+                if (!separator.empty() || !range.is_prefix)
+                    return first_key_in(state_, range, after);
+                if (ahead.empty())
+                    std::ranges::reverse(ahead = state_.keys(range.text, after, 256));
+                if (ahead.empty()) return nullptr;
+                auto key = std::move(ahead.back());
+                ahead.pop_back();
+                return key;
+            };
+            while (const auto key = next_key()) {
                 std::string name = key->key;
                 if (names.size() == tree_keys_max) return reject_large_tree();
                 const auto cut =

@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 
+#include "base/base64.h"
 #include "base/hex.h"
 #include "base/str_append.h"
 #include "base/utf8.h"
@@ -64,8 +65,16 @@ std::string_view plain_start(std::string_view text, char also = '"') {
     return text.substr(0, size);
 }
 
+// Most texts are field names and other short ones, for which the table is faster than blocks.
+bool is_short_and_plain(std::string_view text) {
+    if (text.size() > 32) return false;
+    std::size_t size = 0;
+    for (const char c : text) size += spellings[static_cast<unsigned char>(c)].size;
+    return size == text.size();
+}
+
 void append_escaped(std::string& out, std::string_view text) {
-    const std::string_view plain = plain_start(text, '\x7F');
+    const std::string_view plain = is_short_and_plain(text) ? text : plain_start(text, '\x7F');
     out += plain;
     text.remove_prefix(plain.size());
     if (text.empty()) return;
@@ -304,6 +313,14 @@ JsonWriter& JsonWriter::text(std::string_view value) {
     return *this;
 }
 
+JsonWriter& JsonWriter::base64(std::string_view bytes) {
+    separate();
+    out_ += '"';
+    append_base64(out_, bytes);
+    out_ += '"';
+    return *this;
+}
+
 JsonWriter& JsonWriter::number(std::uint64_t value) {
     separate();
     char digits[24];
@@ -329,9 +346,9 @@ JsonWriter& JsonWriter::raw(std::string_view json) {
     const auto start = out_.size();
     out_ += json;
     // Within JSON a line break can only be insignificant, and an event must stay on one line.
-    std::replace_if(
-        out_.begin() + static_cast<std::ptrdiff_t>(start), out_.end(),
-        [](char c) { return c == '\n' || c == '\r'; }, ' ');
+    for (const char line_break : {'\n', '\r'}) {
+        for (auto at = start; (at = out_.find(line_break, at)) != out_.npos;) out_[at] = ' ';
+    }
     return *this;
 }
 

@@ -19,6 +19,7 @@ public:
     JsonWriter& close(char bracket);  // '}' or ']'
     JsonWriter& key(std::string_view name);
     JsonWriter& text(std::string_view value);
+    JsonWriter& base64(std::string_view bytes);
     JsonWriter& number(std::uint64_t value);
     JsonWriter& flag(bool value);
     JsonWriter& null();

@@ -15,8 +15,8 @@ constexpr std::size_t batch_parts_max = 256;
 // These describe the client, or come from a proxy that does not look into the body. A part has
 // those of its batch, and never its own.
 constexpr std::array<std::string_view, 7> fields_of_the_batch{
-    "authorization", "host",           "origin",    "sec-fetch-site", "x-forwarded-for",
-    "if-cluster",    "known-endpoints"};
+    "authorization",   "host",       "origin",         "sec-fetch-site",
+    "x-forwarded-for", "if-cluster", "known-endpoints"};
 
 Result<std::vector<Request>, Problem> parse_batch(const Call& call) {
     const ServerOptions& options = call.services.options;

@@ -141,6 +141,7 @@ Response render(Call& call, const Listed& listed) {
     const auto& [keys, last, more, forgotten] = listed.page;
     if (forgotten) return problem_response(call, compacted(forgotten->key, forgotten->oldest));
     JsonWriter json;
+    json.reserve(std::min(listed.bytes(), page_bytes_max) * 3 / 2);  // This allows for base64.
     json.open('{').number("revision", listed.revision).key("items").open('[');
     std::size_t count = 0;
     for (; count < keys.size() && json.size() < page_bytes_max; ++count) {

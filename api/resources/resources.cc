@@ -41,7 +41,7 @@ bool needs_mark(std::string_view name) {
            name.ends_with(name_mark);
 }
 
-// Other errors promise that nothing was done, so one that stops a delete midway cannot keep its code.
+// Other errors promise that nothing was done, so one that stops a delete midway is replaced.
 Problem partly_done(const Call& call, const Problem& cause) {
     const std::string count = std::to_string(call.deleted_so_far);
     Problem problem{ProblemCode::outcome_unknown,

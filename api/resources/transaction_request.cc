@@ -73,14 +73,14 @@ FieldFault read_value(const JsonField& value, const JsonFields& siblings, bool h
     read.is_encoded = !encoding.empty();
     const bool says_json = is_json_type(read.content_type);
     if (read.is_encoded) {
-        const auto bytes = value.kind == Kind::text ? decode_base64(value.text) : std::nullopt;
+        auto bytes = value.kind == Kind::text ? decode_base64(value.text) : std::nullopt;
         if (!bytes) return Unfit{"must be valid base64"};
         if (const auto invalid = says_json ? check_json(*bytes) : std::nullopt) {
             return Problem{ProblemCode::value_not_json,
                            "value: the content type is JSON, but the value " + invalid->why};
         }
         if (read.content_type.empty()) read.content_type = "application/octet-stream";
-        read.bytes = Bytes(*bytes);
+        read.bytes = Bytes(*std::move(bytes));
     } else if (says_json ||
                (read.content_type.empty() && (has_schema || value.kind != Kind::text))) {
         if (read.content_type.empty()) read.content_type = "application/json";

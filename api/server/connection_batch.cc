@@ -19,8 +19,9 @@ namespace {
 bool may_be_batched(const Request& request) {
     static constexpr std::array<std::string_view, 4> resources{"/v1/config", "/v1/locks",
                                                                "/v1/sessions", "/v1/transactions"};
-    return request.method != Method::head &&
-           std::ranges::any_of(resources, [&](auto path) { return request.target.starts_with(path); });
+    return request.method != Method::head && std::ranges::any_of(resources, [&](auto path) {
+               return request.target.starts_with(path);
+           });
 }
 
 }  // namespace

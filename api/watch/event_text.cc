@@ -4,7 +4,6 @@
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
-#include "base/base64.h"
 #include "base/exhaustive.h"
 #include "base/utf8.h"
 
@@ -127,7 +126,7 @@ void write_value(JsonWriter& json, const statemachine::KeyValue& value, Values v
     } else if (values == Values::with && valid_utf8(bytes)) {
         json.text("value", bytes);
     } else {
-        json.text("value", base64(bytes)).text("encoding", "base64");
+        json.key("value").base64(bytes).text("encoding", "base64");
     }
 }
 

@@ -140,7 +140,7 @@ private:
     Index by_key_{};
     Index by_lock_name_{};
     WatchStartLimiter start_limiter_{};
-    StreamConfirmer confirmer_{*this};
+    StreamConfirmer confirmer_{};
     PrefixIndex by_prefix_{};
     PrefixIndex by_lock_{};
     Entry of_members_{};

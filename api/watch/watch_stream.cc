@@ -67,8 +67,9 @@ void Stream::start(NewStream given) {
     if (!gone_) begin();
 }
 
-void Stream::confirm(std::chrono::steady_clock::time_point as_of) {
+void Stream::confirm(std::chrono::steady_clock::time_point as_of, statemachine::Revision applied) {
     if (gone_) return;
+    hub().advance(applied);
     confirmed_ = std::chrono::floor<std::chrono::milliseconds>(as_of - call_->auth.received_at);
     if (!has_caught_up()) return;
     note_bookmark(as_of);

@@ -35,7 +35,9 @@ std::string position_data(statemachine::Revision revision);
 
 // A stream of events that catches up first, in its own way, and then is sent each batch as it
 // comes. Kept alive by the hub and its call.
-class Stream : public WatchHub::Watcher, public std::enable_shared_from_this<Stream> {
+class Stream : public WatchHub::Watcher,
+               public StreamConfirmer::Listener,
+               public std::enable_shared_from_this<Stream> {
 public:
     explicit Stream(NewStream& given)
         : call_(std::move(given.call)),
@@ -51,9 +53,9 @@ public:
     void on_access_changed() override { static_cast<void>(is_still_allowed()); }
     std::optional<statemachine::TokenId> token() const override { return call_->auth.token_id(); }
     void on_end() override;
-    // Every write that was completed before that time has passed the hub.
-    void confirm(std::chrono::steady_clock::time_point as_of);
-    bool gone() const { return gone_; }
+    void confirm(std::chrono::steady_clock::time_point as_of,
+                 statemachine::Revision applied) override;
+    bool gone() const final { return gone_; }
 
 protected:
     virtual bool has_caught_up() const = 0;

@@ -152,7 +152,8 @@ TEST(Base64, ComesBackAsItWas) {
         EXPECT_EQ(decode_base64(base64(bytes)), bytes);
     }
     for (const auto* text : {"=", "Zg", "Zg=", "Zh==", "Zg===", "Zm9v=", "Zm 9v", "Zm9v\n",
-                             "-_==", "Z", "====", "Zg==Zg=="}) {
+                             "-_==", "Z", "====", "Zg==Zg==", "Zg  ", "Z g=", "Zm9v    Zg==",
+                             "Zg.."}) {
         EXPECT_EQ(decode_base64(text), std::nullopt) << text;
     }
 }

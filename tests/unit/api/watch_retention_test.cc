@@ -148,7 +148,8 @@ TEST(WatchStream, TakesMoreNamesInABodyThanInAQuery) {
     EXPECT_THAT(stream->stream, ::testing::ContainsRegex("9999/a.*\"key\":\"k\""));
     EXPECT_THAT(stream->stream, ::testing::Not(HasSubstr("other")));
     filter["prefixes"].push_back("more/");
-    for (const std::string& body : {filter.dump(), std::string("{}"), std::string(R"({"keys":[""]})")})
+    for (const std::string& body :
+         {filter.dump(), std::string("{}"), std::string(R"({"keys":[""]})")})
         EXPECT_EQ(desk.post("/v1/watch", body)->status(), 400U);
 }
 

@@ -39,8 +39,9 @@ void print_stepwise_delete_script(FormatLevel level) {
     Script script("stepwise-delete", {.deleted_at_once = 4}, 1, level);
     for (int i = 0; i < 7; ++i) script.run(PutKey{.key = "tree/" + std::to_string(i)});
     for (const std::uint64_t before : {0U, 2U, 4U, 2U}) {
-        script.run({.idempotency = IdempotencyKey{"delete", 1},
-                    .command = DeletePrefix{.key = "tree/", .in_steps = true, .deleted_before = before}});
+        script.run(
+            {.idempotency = IdempotencyKey{"delete", 1},
+             .command = DeletePrefix{.key = "tree/", .in_steps = true, .deleted_before = before}});
         if (before == 4) script.run(PutKey{.key = "tree/new"});
     }
 }
