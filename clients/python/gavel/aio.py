@@ -170,9 +170,10 @@ class AsyncGavel:
     """Provides Gavel for asyncio, with the same arguments and options. Cancel a task to end its wait.
 
     One background thread sends the requests of all tasks, and another the keep-alives, so a blocked event
-    loop loses no lock. The client uses up to about half of the limit on open files. Further lock waiters and
-    watches take turns. All callbacks may be coroutine functions, which are awaited in order on the event
-    loop. Plain functions also run there, except for `on_lost`, which runs on a new thread."""
+    loop loses no lock. Key calls that are ready at the same time share a request. The client uses up to about
+    half of the limit on open files, and further calls take turns. All callbacks may be coroutine functions,
+    which are awaited in order on the event loop. Plain functions also run there, except for `on_lost`, which
+    runs on a new thread."""
 
     blocking: Gavel
     """A blocking client that shares the connections."""

@@ -167,7 +167,8 @@ def _write_durably(file: BinaryIO, line: bytes) -> tuple[int, ...]:
 
 
 def _identity(status: os.stat_result) -> tuple[int, ...]:
-    return status.st_dev, status.st_ino, status.st_size
+    """The time tells the file from a later one that has reused its inode."""
+    return status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns
 
 
 def _field(document: Any, name: str, kind: type) -> Any:

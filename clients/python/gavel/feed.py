@@ -96,8 +96,8 @@ class Feed:
 
     def vouches_for(self, subscription: Subscription) -> bool:
         """Returns whether the subscriber is up to date, with a confirmation that is not in doubt."""
-        return (self._is_trusted and not subscription.has_ended
-                and subscription.applied().covers is self._covers)
+        return (self._is_trusted and not subscription.has_ended and not subscription.has_backlog()
+                and subscription.reached().covers is self._covers)
 
     async def _add(self, subscription: Subscription) -> None:
         if subscription.history != self._history:  # The cluster has been restored.

@@ -33,31 +33,28 @@ def entry_from(key: str, answer: Answer) -> Entry:
                  int(answer.headers['gavel-version']))
 
 
-def _encode_part(part: Mapping[str, Any], pieces: list[bytes]) -> None:
-    """Appends the JSON of a part. A value in base64 needs no escapes, so it bypasses the encoder."""
-    name = 'put' if 'put' in part else 'value'
-    if name not in part:
-        return pieces.append(json.dumps(dict(part)).encode())
-    others = {key: value for key, value in part.items() if key != name}
-    if name == 'put':
-        pieces.append(f'{json.dumps(others)[:-1]},"put":'.encode() if others else b'{"put":')
-        _encode_part(part['put'], pieces)
-        return pieces.append(b'}')
+def _without_value(part: Mapping[str, Any], values: list[bytes]) -> dict[str, Any]:
+    """Moves the value to `values`, and leaves NaN in its place, which no valid transaction contains."""
+    if 'put' in part:
+        return {**part, 'put': _without_value(part['put'], values)}
+    if 'value' not in part:
+        return dict(part)
     if 'encoding' in part:
         raise ValueError('the encoding field is not supported: pass the value as bytes')
     body, content_type = encoded(part['value'])
-    fields = json.dumps({'content_type': content_type, **others, 'encoding': 'base64'})
-    pieces += f'{fields[:-1]},"value":"'.encode(), base64.b64encode(body), b'"}'
+    values.append(base64.b64encode(body))
+    return {'content_type': content_type, **part, 'value': math.nan, 'encoding': 'base64'}
 
 
-def _transaction_body(conditions: Parts, then: Parts, otherwise: Parts) -> bytes:
-    pieces: list[bytes] = []
-    for opening, parts in ((b'{"if":[', conditions), (b'],"then":[', then), (b'],"else":[', otherwise)):
-        pieces.append(opening)
-        for index, part in enumerate(parts):
-            pieces.append(b',' if index else b'')
-            _encode_part(part, pieces)
-    return b''.join([*pieces, b']}'])
+def _transaction_body(parts: Mapping[str, Parts]) -> bytes:
+    """Values in base64 need no escapes, so they bypass the JSON encoder, which is slow for large ones."""
+    values: list[bytes] = []
+    document = {name: [_without_value(each, values) for each in part] for name, part in parts.items()}
+    first, *rest = json.dumps(document).encode().split(b'"value": NaN')
+    pieces = [first]
+    for value, following in zip(values, rest, strict=True):
+        pieces += b'"value":"', value, b'"', following
+    return b''.join(pieces)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -111,7 +108,7 @@ class Keys:
 
     async def transact(self, conditions: Parts, then: Parts, otherwise: Parts,
                        options: WriteOptions) -> Outcome:
-        body = _transaction_body(conditions, then, otherwise)
+        body = _transaction_body({'if': conditions, 'then': then, 'else': otherwise})
         request = Request('POST', '/v1/transactions?values=base64', body, may_batch=True)
         request.headers['Content-Type'] = 'application/json'
         if puts := [each['put'] for each in (*then, *otherwise) if 'put' in each]:

@@ -31,6 +31,8 @@ FRESHNESS = 4.5
 # With a valid file, the opening waits this long for the cluster.
 FILE_WAIT = 2.0
 SAVE_INTERVAL = 1.0
+# Callbacks that take longer than this may make the contents stale, although the feed works.
+SLOW_CALLBACK = 0.5
 
 
 class Replica:
@@ -175,11 +177,15 @@ class Replica:
 
     async def _accept(self, batch: Batch) -> None:
         calls = self._apply(batch)
-        has_calls = self._on_change and self._is_open and (batch.revisions or batch.reset)
-        if self._is_monitor_idle and (has_calls or not self._watch.is_fed()):
+        if self._is_monitor_idle and not self._watch.is_fed():
             self._monitoring.wake()
-        if has_calls:
-            await self._following.result(self._changes.submit(calls))
+        if self._on_change and self._is_open and (batch.revisions or batch.reset):
+            done = self._changes.submit(calls)
+            try:
+                await self._following.result(done, SLOW_CALLBACK)
+            except TimeoutError:
+                self._monitoring.wake()
+                await self._following.result(done)
         else:
             for _ in calls:
                 pass

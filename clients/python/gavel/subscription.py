@@ -60,7 +60,10 @@ class Subscription:
     def applied(self) -> Progress:
         """Returns a progress whose changes the consumer has all applied. Any thread may call it."""
         reached = self.reached()
-        return reached if self._queued_bytes == self._applied_bytes else self._before_backlog
+        return self._before_backlog if self.has_backlog() else reached
+
+    def has_backlog(self) -> bool:
+        return self._queued_bytes != self._applied_bytes
 
     def attach(self, source: Source) -> None:
         self._floor = self.reached()
@@ -72,7 +75,7 @@ class Subscription:
             return True
         if self._queued_bytes - self._taken_bytes > BACKLOG_BYTES:
             return False
-        if self._queued_bytes == self._applied_bytes:
+        if not self.has_backlog():
             self._before_backlog = self.reached()
         self._queued_bytes += size
         self._revisions.append((revision, self._queued_bytes))

@@ -127,7 +127,7 @@ def test_a_watch_that_does_not_consume_leaves_the_feed_and_misses_nothing(run: R
             reader.join()
             revisions = [gavel.put('app/key', number) for number in range(20)]
             cache.wait_for(revisions[-1], 20)
-            assert len(feed._index.all()) == 1
+            until(lambda: len(feed._index.all()) == 1)
         assert [next(slow).number for _ in revisions] == revisions
 
         threading.Thread(target=lambda: (until(lambda: feed._stream), gavel.put('app/last', ''))).start()
@@ -141,16 +141,14 @@ def test_a_watch_that_does_not_consume_leaves_the_feed_and_misses_nothing(run: R
 def test_a_cache_whose_callback_blocks_becomes_stale_at_its_revision_and_delays_no_other(run: Run) -> None:
     with setup_for(run, 'python', cluster=one_member) as setup, program(setup, UNTIL + '''
         import queue
-        jump, may_return, states = [0], threading.Event(), queue.Queue()
-        gavel = Gavel(clock=lambda: time.monotonic() + jump[0])
+        gavel, may_return, states = Gavel(), threading.Event(), queue.Queue()
         blocked = gavel.cache('app/', on_change=lambda *_: may_return.wait(), on_state=states.put)
         other = gavel.cache('app/')
         until(lambda: blocked._replica._is_monitor_idle)
         first, second = gavel.put('app/a', 1), gavel.put('app/a', 2)
-        jump[0] = 5
         other.wait_for(second, 20)
-        until(lambda: other.state == 'ready')
         assert states.get(timeout=20) == blocked.state == 'stale'
+        until(lambda: other.state == 'ready')
         assert blocked.snapshot().revision == blocked.get('app/a').revision == first
         may_return.set()
         assert states.get(timeout=20) == 'ready' and blocked.revision >= second
