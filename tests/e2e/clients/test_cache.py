@@ -291,7 +291,8 @@ def test_a_cache_file_is_read_with_its_appended_lines_up_to_an_incomplete_one(se
     driver, app, file = setup.driver(), setup.prefix, file_of(setup)
     a, b, c = ({'key': f'{app}{name}', 'value': b64(name.encode()), 'content_type': 'text/plain',
                 'revision': 1} for name in 'abc')
-    lines = [{'format': 1, 'prefix': app, 'revision': 1, 'entries': [{**a, 'version': 1}, {**b, 'version': 1}]},
+    lines = [{'format': 1, 'prefix': app, 'revision': 1,
+              'entries': [{**a, 'version': 1}, {**b, 'version': 1}]},
              {'revision': 2, 'entries': [{**c, 'version': 1}], 'deleted': [a['key']]},
              {'revision': 3, 'entries': [], 'deleted': [b['key']]}]
     file.write_text('\n'.join(map(json.dumps, lines)))

@@ -272,3 +272,10 @@ def test_a_recursive_delete_takes_a_tree_but_never_the_empty_name(setup: SharedS
         assert 'error' in driver.ask('delete', key=name, recursive=True)
     assert driver.ask('delete', key=f'{app}/', recursive=True)['existed']
     assert [each['key'] for each in setup.entries(setup.prefix)] == [f'{app}le']
+
+
+@at_one_member
+def test_a_recursive_delete_takes_more_keys_than_fit_into_one_revision(setup: SharedSetup) -> None:
+    setup.write({f'{setup.prefix}{number}': '' for number in range(10_001)})
+    assert setup.driver().ask('delete', key=setup.prefix, recursive=True)['existed']
+    assert not setup.entries(setup.prefix)
