@@ -1,14 +1,19 @@
 """These tests cover the batches in which a client sends the calls that are ready at the same time."""
+import functools
 import itertools
 import json
 from collections.abc import Callable
 
-from e2e.clients.driver import Driver, SharedSetup, at_one_member, b64
+from e2e.clients.driver import LANGUAGES, Driver, SharedSetup, at_one_member, b64
 from support.asking import await_that
 from support.proxy import Fault, Rejection
 
 CALLS = 30
 BATCH = b'POST /v1/batch'
+
+# Python's blocking client sends each call on its caller's thread, without batches.
+in_batching_clients = functools.partial(at_one_member,
+                                        languages=[each for each in LANGUAGES if each != 'python'])
 
 
 def call_until_batched(setup: SharedSetup,
@@ -50,7 +55,7 @@ def send_wave(setup: SharedSetup, driver: Driver, prefix: str) -> None:
     assert all(done[key].get('error') == 'conflict' for key in conflicting), done
 
 
-@at_one_member
+@in_batching_clients
 def test_concurrent_calls_share_requests_and_each_gets_its_own_result(setup: SharedSetup) -> None:
     driver, _ = call_until_batched(setup, lambda: Fault.NONE)
     sent = driver.faults.script()
@@ -58,13 +63,13 @@ def test_concurrent_calls_share_requests_and_each_gets_its_own_result(setup: Sha
     assert [each.split()[0] for each in sent] == [b'GET']
 
 
-@at_one_member
+@in_batching_clients
 def test_the_writes_of_a_batch_whose_response_is_lost_are_applied_once(setup: SharedSetup) -> None:
     faults = iter([Fault.LOSE_RESPONSE])
     call_until_batched(setup, lambda: next(faults, Fault.NONE))
 
 
-@at_one_member
+@in_batching_clients
 def test_calls_are_sent_singly_to_a_member_that_refuses_batches(setup: SharedSetup) -> None:
     driver, batches = call_until_batched(setup, lambda: Rejection(404, 'not-found'))
     batches.clear()
