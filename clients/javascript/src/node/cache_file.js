@@ -34,7 +34,7 @@ export class CacheFile {
     #timer;
     /** @type {Set<string> | undefined} These keys have changed since the last save. It is undefined if any may have. */
     #changed;
-    /** @type {{dev: bigint, ino: bigint, size: number, largest: number, revision: number} | undefined} */
+    /** @type {{dev: bigint, ino: bigint, mtimeNs: bigint, size: number, largest: number, revision: number} | undefined} */
     #written;  // This object has left the file in this state.
 
     /**
@@ -122,14 +122,15 @@ export class CacheFile {
         // The path may name a pipe by now, which must not block the opening.
         const file = await open(this.#path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK);
         try {
-            const {dev, ino, size} = await file.stat({bigint: true});
-            if (dev !== written.dev || ino !== written.ino || Number(size) !== written.size) return false;
+            // Another writer's file may have reused the inode, so the time and the size must match, too.
+            const {dev, ino, mtimeNs, size} = await file.stat({bigint: true});
+            if (dev !== written.dev || ino !== written.ino || mtimeNs !== written.mtimeNs || Number(size) !== written.size) return false;
             await file.writeFile(line);
             await file.datasync();
+            this.#written = {...written, mtimeNs: (await file.stat({bigint: true})).mtimeNs, size: written.size + line.length, revision};
         } finally {
             await file.close();
         }
-        this.#written = {...written, size: written.size + line.length, revision};
         return true;
     }
 
@@ -140,10 +141,10 @@ export class CacheFile {
         const line = lineOf({format: FORMAT, prefix: this.#prefix, revision, entries: entries.entries().map(itemOf)});
         try {
             const file = await open(temporary, 'wx', 0o600);
-            const {dev, ino} = await file.writeFile(line).then(() => file.sync()).then(() => file.stat({bigint: true}))
+            const {dev, ino, mtimeNs} = await file.writeFile(line).then(() => file.sync()).then(() => file.stat({bigint: true}))
                 .finally(() => file.close());
             await rename(temporary, target);
-            this.#written = {dev, ino, size: line.length, largest: line.length + Math.max(line.length, LEAST_APPENDED), revision};
+            this.#written = {dev, ino, mtimeNs, size: line.length, largest: line.length + Math.max(line.length, LEAST_APPENDED), revision};
         } catch (error) {
             await rm(temporary, {force: true}).catch(() => {});
             throw error;
