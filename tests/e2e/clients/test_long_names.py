@@ -26,7 +26,7 @@ def test_keys_and_prefixes_may_have_2048_bytes(setup: SharedSetup) -> None:
 @at_one_member
 def test_a_list_of_the_longest_names_continues_over_several_pages(setup: SharedSetup) -> None:
     prefix = 'é' * 1022
-    keys = [f'{prefix}{number:04}' for number in range(501)]
+    keys = [f'{prefix}{number:04}' for number in range(1001)]
 
     def write() -> None:
         for at in range(0, len(keys), 50):
