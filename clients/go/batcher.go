@@ -24,7 +24,7 @@ const (
 	largestPart  = 32 << 10
 	largestBatch = 1<<20 - largestPart
 	// longestGathering keeps callers that compute for long between their calls from delaying the others.
-	longestGathering = 500 * time.Microsecond
+	longestGathering = 3 * time.Millisecond
 	// keepAliveGathering is the time in which the sessions of one tick wake. They send early, so this delays nothing.
 	keepAliveGathering = 2 * time.Millisecond
 	// unbatchedFor is how long a link sends single requests after a batch was rejected.

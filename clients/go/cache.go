@@ -240,7 +240,7 @@ func (c *Cache) recordFailure(err error) {
 
 // replace swaps in a snapshot. It was read after the poll of its delivery, so it is at least as current.
 func (c *Cache) replace(loaded delivery) {
-	var entries []*Entry
+	entries := make([]*Entry, 0, len(loaded.updates)*len(loaded.updates[0].Changes))
 	for _, page := range loaded.updates {
 		for _, change := range page.Changes {
 			entries = append(entries, change.Entry)

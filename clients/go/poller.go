@@ -135,8 +135,11 @@ func (p *poller) snapshot(ctx context.Context) (delivery, error) {
 		prefetch := func(ctx context.Context, target string) (*response, error) { return p.attempt(ctx, target, 0) }
 		err = lister{p.get, prefetch}.forEachPage(ctx, p.filter.name, func(listed page) bool {
 			update := Update{Revision: listed.revision}
-			for _, entry := range listed.entries {
-				update.Changes = append(update.Changes, Change{entry.Key, entry})
+			if len(listed.entries) > 0 {
+				update.Changes = make([]Change, len(listed.entries))
+			}
+			for i, entry := range listed.entries {
+				update.Changes[i] = Change{entry.Key, entry}
 			}
 			if listed.nextCursor == "" {
 				result.position = positionAt(listed.revision, result.position)

@@ -45,7 +45,7 @@ func newTree(entries []*Entry) (root *node) {
 		level, entries = append(level, item{key: entries[0].Key, entry: entries[0]}), entries[1:]
 	}
 	for len(level) > widestNode {
-		var parents []item
+		parents := make([]item, 0, len(level)/widestNode+1)
 		for len(level) > 0 {
 			width := widestNode
 			if width > len(level) {
