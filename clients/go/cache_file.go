@@ -37,8 +37,10 @@ type writtenFile struct {
 	contents        Snapshot
 }
 
+// is also compares the size and the time, because another writer's file may have reused the inode.
 func (w *writtenFile) is(info os.FileInfo, err error) bool {
-	return err == nil && os.SameFile(info, w.identity) && info.Size() == w.size
+	return err == nil && os.SameFile(info, w.identity) && info.Size() == w.size &&
+		info.ModTime().Equal(w.identity.ModTime())
 }
 
 // load reports whether the file was usable. It fails if the file must not be replaced.
@@ -125,7 +127,8 @@ func (f *cacheFile) append(contents Snapshot) bool {
 		return false
 	}
 	w.size, w.contents = w.size+int64(len(line)), contents
-	return true
+	w.identity, err = file.Stat()
+	return err == nil
 }
 
 func (f *cacheFile) replace(contents Snapshot) (*writtenFile, error) {

@@ -203,9 +203,12 @@ func (j *jsonReader) base64() []byte {
 	if j.peek() == '"' {
 		rest := j.text[j.at+1:]
 		if end := bytes.IndexByte(rest, '"'); end >= 0 {
-			if value := decodePlainBase64(rest[:end]); value != nil {
+			// This saves a scan and a copy. An escape fails to decode, and a line break changes the length.
+			value := make([]byte, base64.StdEncoding.DecodedLen(end))
+			size, err := base64.StdEncoding.Decode(value, rest[:end])
+			if err == nil && base64.StdEncoding.EncodedLen(size) == end {
 				j.at += end + len(`""`)
-				return value
+				return value[:size]
 			}
 		}
 	}

@@ -72,7 +72,7 @@ func (f *fields) Set(name, value string) {
 func newRequest(method, target string) *request { return &request{method: method, target: target} }
 
 func newBulkRequest(target string) *request {
-	return &request{method: "GET", target: target, isBulk: true}
+	return &request{method: "GET", target: target, header: fields{{"Prefer", "return=minimal"}}, isBulk: true}
 }
 
 // newBatchable returns a request that never waits, and may therefore share a batch with others of its lane.

@@ -28,7 +28,7 @@ export async function* pages(members, prefix, send) {
     const first = `/v1/config?prefix=${encodeURIComponent(prefix)}&values=base64&limit=${LIST_PAGE_SIZE}`;
     /** @param {string} [cursor] @param {Request} [previous] */
     const begin = (cursor, previous) => {
-        const request = new Request('GET', cursor ? `${first}&cursor=${cursor}` : first);
+        const request = new Request('GET', cursor ? `${first}&cursor=${cursor}` : first, undefined, {Prefer: 'return=minimal'});
         // Only the member that sent a page retains the list's revision.
         request.prefers = previous?.servedBy;
         const pending = send(request);

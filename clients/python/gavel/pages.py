@@ -9,6 +9,7 @@ from .connection import Answer
 from .request import Request
 
 _NEXT_CURSOR = re.compile(r'[?&]cursor=([^&>\s]+)>; rel="next"')
+_MINIMAL = {'Prefer': 'return=minimal'}  # The member then omits the fields that an Entry lacks.
 
 
 class _Page:
@@ -40,7 +41,7 @@ class Pages:
     def __init__(self, prefix: str, send: Callable[[Request], Awaitable[Answer]]) -> None:
         self.revision = 0
         self._target, self._send = f'/v1/config?prefix={quote(prefix)}&values=base64&limit=1000', send
-        self._request: Request | None = Request('GET', self._target)
+        self._request: Request | None = Request('GET', self._target, headers=dict(_MINIMAL))
         self._page: _Page | None = None  # This has been received, but not returned.
 
     async def next(self) -> list[Entry] | None:
@@ -59,6 +60,6 @@ class Pages:
         page = _Page(await self._send(request))
         cursor = page.next_cursor()
         # Only the member that served this page keeps the list's revision readable.
-        self._request = Request('GET', f'{self._target}&cursor={quote(cursor)}', member=request.member,
-                                meanwhile=page.decode_early) if cursor else None
+        self._request = Request('GET', f'{self._target}&cursor={quote(cursor)}', headers=dict(_MINIMAL),
+                                member=request.member, meanwhile=page.decode_early) if cursor else None
         return page
