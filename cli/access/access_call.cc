@@ -112,8 +112,7 @@ void send_change(const Context& context, const Call& call, const std::string& do
 
 void list_documents(const Context& context, const std::string& table,
                     const std::vector<Column>& columns) {
-    const auto items = require(fetch_all(context.client(), "/v1/access/" + table + '?', table));
-    print_list(context, items, columns, "name");
+    print_pages(context, {"/v1/access/" + table + '?', table}, columns, "name");
 }
 
 void show_document(const Context& context, const std::string& name, const std::string& table) {

@@ -172,17 +172,14 @@ void invite_member(const Context& context, const TokenOptions& options) {
 }
 
 void list_tokens(const Context& context, const std::string& identity) {
-    const Column identity_column{
-        "IDENTITY", [](const nlohmann::json& token) {
-            return token.contains("invites") ? "(join token for " + text_of(token, "invites") + ')'
-                                             : text_of(token, "identity");
-        }};
-    const auto tokens = require(fetch_all(
-        context.client(),
-        "/v1/access/tokens?" + (identity.empty() ? "" : "identity=" + percent_encode(identity)),
-        "tokens"));
-    print_list(
-        context, tokens,
+    const Column identity_column{"IDENTITY", [](JsonView token) {
+                                     return token["invites"].exists()
+                                                ? "(join token for " + token["invites"].text() + ')'
+                                                : token["identity"].text();
+                                 }};
+    const std::string query = identity.empty() ? "" : "identity=" + percent_encode(identity);
+    print_pages(
+        context, {"/v1/access/tokens?" + query, "tokens"},
         {column("ID", "id"), identity_column, column("CREATED", "created_at"),
          column_or("EXPIRES IN", "expires_in", "never"), column_or("LAST USED", "used_at", "never"),
          column("NOTE", "note"), optional_column("REPLACES", "replaces"),

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <cstdint>
 #include <nlohmann/json_fwd.hpp>
-#include <optional>
 #include <string>
 
 #include "base/result.h"
@@ -14,20 +12,10 @@ namespace gavel::cli {
 // The answer's body as JSON; an answer that is not JSON is a failure, too.
 Result<nlohmann::json, Failure> call_json(Client& client, const Call& call);
 
+Failure not_json_failure(const HttpResponse& response);
+
 // JSON can hold only UTF-8, and a name whose bytes were replaced would be another name.
 void check_utf8(const nlohmann::json& body);
-
-// All pages of a list, or as many as have `at_most` elements: the elements of `member` of each, in
-// one array. `target` has a query.
-Result<nlohmann::json, Failure> fetch_all(Client& client, const std::string& target,
-                                          const std::string& member,
-                                          std::optional<std::uint64_t> at_most = {});
-
-// The same page by page.
-using OnPage = std::function<void(const nlohmann::json& items)>;
-std::optional<Failure> fetch_pages(Client& client, const std::string& target,
-                                   const std::string& member, const OnPage& on_page,
-                                   std::optional<std::uint64_t> at_most = {});
 
 // Calls that several commands make.
 Call create_session_call(const nlohmann::json& body);

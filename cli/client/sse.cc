@@ -8,32 +8,33 @@ namespace gavel::cli {
 
 std::vector<SseEvent> SseParser::feed(std::string_view piece) {
     std::vector<SseEvent> events;
-    for (const char c : piece) {
+    while (!piece.empty()) {
         // "\r\n" is one end of line, and may be split between two pieces.
-        const bool second_half = std::exchange(after_cr_, false) && c == '\n';
-        if (second_half) continue;
-        if (c == '\r' || c == '\n') {
-            after_cr_ = c == '\r';
-            end_line(events);
-        } else {
-            line_ += c;
-        }
+        if (std::exchange(after_cr_, false) && piece.starts_with('\n')) piece.remove_prefix(1);
+        std::string_view part = piece.substr(0, piece.find('\n'));
+        part = part.substr(0, part.find('\r'));
+        line_ += part;
+        if (part.size() == piece.size()) break;
+        after_cr_ = piece[part.size()] == '\r';
+        piece.remove_prefix(part.size() + 1);
+        end_line(events);
+        line_.clear();
     }
     return events;
 }
 
 void SseParser::end_line(std::vector<SseEvent>& events) {
-    std::string line = std::exchange(line_, {});
-    if (std::exchange(at_start_, false) && line.starts_with("\xEF\xBB\xBF")) line.erase(0, 3);
+    std::string_view line = line_;
+    if (std::exchange(at_start_, false) && line.starts_with("\xEF\xBB\xBF")) line.remove_prefix(3);
     if (line.empty()) {
         SseEvent event = std::exchange(event_, {});
         if (std::exchange(has_data_, false) || event.id) events.push_back(std::move(event));
         return;
     }
     const auto colon = std::min(line.find(':'), line.size());
-    std::string_view value = std::string_view(line).substr(std::min(colon + 1, line.size()));
+    std::string_view value = line.substr(std::min(colon + 1, line.size()));
     if (value.starts_with(' ')) value.remove_prefix(1);
-    on_field(std::string_view(line).substr(0, colon), value);
+    on_field(line.substr(0, colon), value);
 }
 
 void SseParser::on_field(std::string_view name, std::string_view value) {
@@ -74,8 +75,8 @@ void WatchPosition::advance(const EventId& id) {
 }
 
 void WatchPosition::begin_anew(const EventId& id) {
-    forget();
     complete_ = id;
+    open_ = shown_ = position_ = 0;
 }
 
 void WatchPosition::forget() {

@@ -135,21 +135,13 @@ void list(const Context& context, const ListOptions& options) {
     if (keys_only) target += "&keys_only=true";
     if (revision) target += "&revision=" + std::to_string(*revision);
     if (context.prints_json()) target += std::string("&") + exact_values;
-    ListPrinter printer(context,
-                        {column("KEY", "key"), value_column(), column("REVISION", "revision"),
-                         column("VERSION", "version"), column("MODIFIED", "modified_at"),
-                         optional_column("IDENTITY", "identity"), column("AUTHOR", "author")},
-                        "key");
-    bool is_empty = true;
-    fail_if(fetch_pages(context.client(), target, "items", [&](nlohmann::json items) {
-        if (context.format != Format::table) {
-            for (auto& item : items) add_readable_value(item);
-        }
-        printer.add(items);
-        is_empty = is_empty && items.empty();
-    }));
-    printer.finish();
-    if (is_empty && prefix.find_first_of("*?") != std::string::npos)
+    const std::uint64_t count =
+        print_pages(context, {target, "items"},
+                    {column("KEY", "key"), value_column(), column("REVISION", "revision"),
+                     column("VERSION", "version"), column("MODIFIED", "modified_at"),
+                     optional_column("IDENTITY", "identity"), column("AUTHOR", "author")},
+                    "key");
+    if (count == 0 && prefix.find_first_of("*?") != std::string::npos)
         context.say("no keys start with '" + prefix +
                     "': the prefix is literal and has no wildcards");
 }

@@ -8,6 +8,7 @@
 #include "cli/arguments/completion.h"
 #include "cli/arguments/help.h"
 #include "cli/client/api_call.h"
+#include "cli/client/list_reader.h"
 #include "cli/commands.h"
 #include "cli/commands/guard.h"
 #include "cli/commands/key_calls.h"
@@ -16,6 +17,7 @@
 #include "cli/common/text.h"
 #include "cli/output/render.h"
 #include "cli/output/text_diff.h"
+#include "cli/output/value.h"
 #include "cli/runner.h"
 
 namespace gavel::cli {
@@ -28,19 +30,19 @@ std::string history_target(const std::string& key) {
 
 void list_changes(const Context& context, const std::string& key,
                   std::optional<std::uint64_t> limit) {
-    const auto fetch = [&](const std::string& target) {
-        return fetch_all(context.client(), target, "changes", limit);
-    };
-    const bool is_exact = context.prints_json();
-    auto changes = require(is_exact ? with_exact_values(history_target(key), fetch)
-                                    : fetch(history_target(key)));
-    if (is_exact) std::for_each(changes.begin(), changes.end(), add_readable_value);
-    print_list(
-        context, changes,
+    ListPrinter printer(
+        context,
         {column("REVISION", "revision"), column("CHANGE", "kind"), column("VERSION", "version"),
          column("TIME", "time"), optional_column("IDENTITY", "identity"),
          column("AUTHOR", "author"), column("REASON", "reason"), value_column()},
         "revision");
+    const auto read = [&](const std::string& target) {
+        return read_list(context.client(), {target, "changes", limit},
+                         [&printer](JsonView change) { printer.add(change); });
+    };
+    require(context.prints_json() ? with_exact_values(history_target(key), read)
+                                  : read(history_target(key)));
+    printer.finish();
 }
 
 void erase_history(const Context& context, const std::string& key) {
@@ -68,7 +70,8 @@ struct DiffOptions {
 
 // The last change: from the revision before it to its own.
 void find_last_change(const Context& context, DiffOptions& options) {
-    const auto page = request(context, {.target = history_target(options.key) + "&limit=1"});
+    const auto page =
+        request(context, {.target = history_target(options.key) + "&limit=1&keys_only=true"});
     const auto changes = array_in(page, "changes");
     if (changes.empty()) throw CommandFailure("bad-answer: the response lists no changes");
     options.to = changes[0].value("revision", std::uint64_t{1});
@@ -76,49 +79,57 @@ void find_last_change(const Context& context, DiffOptions& options) {
 }
 
 // JSON with a member on each line; bytes that are no text as they are shown in lists.
-std::string lines_of(const nlohmann::json& item) {
-    const auto value = item.find("value");
-    if (!item.is_object() || value == item.end()) return {};
-    if (text_of(item, "encoding") == "base64")
-        return value_cell(item, value_columns_in_table) + '\n';
-    const bool is_text = value->is_string() && !is_json_type(text_of(item, "content_type"));
-    return is_text ? value->get<std::string>() : write_json(*value, 2) + '\n';
+std::string lines_of(JsonView item) {
+    const JsonView value = item["value"];
+    if (!value.exists()) return {};
+    if (item["encoding"].is("base64")) return value_cell(item, value_columns_in_table) + '\n';
+    if (value.is_string() && !is_json_type(item["content_type"].text())) return value.text();
+    std::string lines;
+    value.write(lines, {.indent = 2});
+    lines += '\n';
+    return lines;
 }
 
-std::string side(const nlohmann::json& item, const std::string& key, const std::string& revision) {
-    return item.is_null() ? "(no such key)" : printable(key) + " at revision " + revision;
+std::string side(JsonView item, const std::string& key, JsonView revision) {
+    return item.is_object() ? printable(key) + " at revision " + revision.text() : "(no such key)";
 }
 
 void diff(const Context& context, DiffOptions options) {
     if (!options.from) find_last_change(context, options);
     std::string target = history_target(options.key) + "&from=" + std::to_string(*options.from);
     if (options.to) target += "&to=" + std::to_string(*options.to);
-    auto answer = context.prints_json() ? get_with_exact_values(context.client(), target)
-                                        : call_json(context.client(), {.target = target});
-    if (!answer) {
-        const Failure& failure = answer.error();
+    const auto get = [&](const std::string& full) {
+        return context.client().call({.target = full});
+    };
+    auto response = context.prints_json() ? with_exact_values(target, get) : get(target);
+    if (!response) {
+        const Failure& failure = response.error();
         throw CommandFailure(
             failure, {hint_if_version_was_given(context, failure, options.from, options.key)});
     }
+    const JsonDocument document(std::move(response->body));
+    const JsonView answer = document.root();
+    if (!answer.exists()) throw CommandFailure(not_json_failure(*response));
     if (context.prints_json()) {
-        std::for_each(answer->begin(), answer->end(), add_readable_value);
-        return print_json(context, *answer);
+        nlohmann::json tree = answer;
+        std::for_each(tree.begin(), tree.end(), add_readable_value);
+        return print_json(context, tree);
     }
-    const auto from = answer->value("from", nlohmann::json());
-    const auto to = answer->value("to", nlohmann::json());
-    if (answer->value("same", false)) return context.say("no difference");
+    const JsonView from = answer["from"];
+    const JsonView to = answer["to"];
+    if (answer["same"].is_true()) return context.say("no difference");
     const std::string lines = text_diff(lines_of(from), lines_of(to));
     if (context.format == Format::value) {
-        if (text_of(from, "encoding") == "base64" || text_of(to, "encoding") == "base64")
+        if (from["encoding"].is("base64") || to["encoding"].is("base64"))
             context.say("the values differ; a binary value is shown only by its size");
         context.out << lines << std::flush;
         return;
     }
-    context.out << "--- " << side(from, options.key, text_of(*answer, "from_revision")) << "\n+++ "
-                << side(to, options.key, text_of(*answer, "to_revision")) << '\n';
+    context.out << "--- " << side(from, options.key, answer["from_revision"]) << "\n+++ "
+                << side(to, options.key, answer["to_revision"]) << '\n';
     // No line differs where an empty value came or went. Nor does one for the same text under
     // another type, for the same JSON written otherwise, or for bytes.
-    const char* const unseen = from.is_null() || to.is_null()
+    const char* const unseen = !from.is_object() || !to.is_object()
                                    ? "the value is empty\n"
                                    : "the bytes or the content type differ\n";
     context.out << (lines.empty() ? unseen : lines) << std::flush;

@@ -5,12 +5,11 @@
 
 #include "base/base64.h"
 #include "base/hex.h"
-#include "base/utf8.h"
 #include "cli/client/api_call.h"
-#include "cli/common/content_type.h"
 #include "cli/common/json.h"
 #include "cli/common/text.h"
 #include "cli/output/render.h"
+#include "cli/output/value.h"
 #include "cli/runner.h"
 
 namespace gavel::cli {
@@ -32,8 +31,7 @@ void print_put(const Context& context, const nlohmann::json& response, const std
 }
 
 Column value_column() {
-    return {"VALUE",
-            [](const nlohmann::json& item) { return value_cell(item, value_columns_in_table); }};
+    return {"VALUE", [](JsonView item) { return value_cell(item, value_columns_in_table); }};
 }
 
 std::string hint_if_tree_was_meant(const Context& context, const Failure& failure,
@@ -56,22 +54,15 @@ Result<nlohmann::json, Failure> get_with_exact_values(Client& client, const std:
 void add_readable_value(nlohmann::json& item) {
     if (text_of(item, "encoding") != "base64") return;
     item["value_base64"] = text_of(item, "value");
-    auto bytes = exact_value(item);
-    if (!bytes || !valid_utf8(*bytes)) return;
+    auto bytes = decode_base64(text_of(item, "value"));
+    if (!bytes) return;
+    const std::string readable = readable_json(*std::move(bytes), text_of(item, "content_type"));
+    if (readable.empty()) return;
     item.erase("encoding");
-    if (is_json_type(text_of(item, "content_type"))) {
-        auto document = parse_json_preserving("{\"value\":" + *bytes + '}', "value");
-        if (document.is_object()) {
-            item["value"] = std::move(document["value"]);
-            return;
-        }
-    }
-    item["value"] = *std::move(bytes);
-}
-
-std::optional<std::string> exact_value(const nlohmann::json& item) {
-    if (!item.contains("value_base64")) return std::nullopt;
-    return decode_base64(text_of(item, "value_base64"));
+    // As text, an object keeps the order and the duplicates of its members.
+    const bool is_structured = readable.starts_with('{') || readable.starts_with('[');
+    item["value"] = is_structured ? nlohmann::json::binary({readable.begin(), readable.end()})
+                                  : parse_json(readable);
 }
 
 }  // namespace gavel::cli

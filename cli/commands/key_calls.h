@@ -1,7 +1,6 @@
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -44,12 +43,8 @@ auto with_exact_values(const std::string& target, const Request& request) {
 
 Result<nlohmann::json, Failure> get_with_exact_values(Client& client, const std::string& target);
 
-// Copies the base64 `value` of an item or an event to `value_base64`, and gives `value` its
-// readable form: JSON as JSON, other UTF-8 as a string, and the rest in base64.
+// Changes the tree of an item as write_readable() changes its text.
 void add_readable_value(nlohmann::json& item);
-
-// Returns the bytes of `value_base64`, if the item has it.
-std::optional<std::string> exact_value(const nlohmann::json& item);
 
 // The Consul API redirects such a path, so the key must be written in a transaction.
 inline bool has_empty_or_dot_segment(std::string_view name) {

@@ -17,10 +17,10 @@ namespace gavel::cli {
 namespace {
 
 // Each token once: those who were granted the lock together have the same.
-std::string holder_tokens(const nlohmann::json& lock) {
+std::string holder_tokens(JsonView lock) {
     std::string tokens, last;
-    for (const auto& holder : array_in(lock, "holders")) {
-        const std::string token = text_of(holder, "token");
+    for (const JsonView holder : lock["holders"].elements()) {
+        const std::string token = holder["token"].text();
         if (token == last) continue;
         tokens += (tokens.empty() ? "" : ", ") + token;
         last = token;
@@ -29,89 +29,86 @@ std::string holder_tokens(const nlohmann::json& lock) {
 }
 
 // In a list a lock has its first holders only.
-std::string first_tokens(const nlohmann::json& lock) {
-    const std::size_t shown = array_in(lock, "holders").size();
-    return holder_tokens(lock) + (lock.value("holder_count", shown) > shown ? ", …" : "");
+std::string first_tokens(JsonView lock) {
+    const bool has_more = lock["holder_count"].number() > lock["holders"].elements().size();
+    return holder_tokens(lock) + (has_more ? ", …" : "");
 }
 
 // "exclusive", "shared", or of a semaphore "2 of 3".
-std::string lock_mode(const nlohmann::json& lock) {
-    const std::string limit = text_of(lock, "limit");
-    if (!limit.empty()) return text_of(lock, "holder_count") + " of " + limit;
-    const auto holders = array_in(lock, "holders");
-    return holders.empty() ? std::string() : text_of(holders[0], "mode");
+std::string lock_mode(JsonView lock) {
+    const std::string limit = lock["limit"].text();
+    if (!limit.empty()) return lock["holder_count"].text() + " of " + limit;
+    return lock["holders"].elements().front()["mode"].text();
 }
 
 void list_locks(const Context& context, const std::string& prefix) {
-    const auto locks =
-        require(fetch_all(context.client(), "/v1/locks?prefix=" + percent_encode(prefix), "locks"));
-    print_list(context, locks,
-               {column("LOCK", "name"),
-                {"HOLDER", holder_labels},
-                {"MODE", lock_mode},
-                {"TOKEN", first_tokens},
-                column("WAITING", "queue_length",
-                       [](const std::string& count) {
-                           return count == "0" ? Tone::plain : Tone::warning;
-                       })},
-               "name");
+    print_pages(context, {"/v1/locks?prefix=" + percent_encode(prefix), "locks"},
+                {column("LOCK", "name"),
+                 {"HOLDER", holder_labels},
+                 {"MODE", lock_mode},
+                 {"TOKEN", first_tokens},
+                 column("WAITING", "queue_length",
+                        [](const std::string& count) {
+                            return count == "0" ? Tone::plain : Tone::warning;
+                        })},
+                "name");
 }
 
-void print_explanation(const Context& context, const nlohmann::json& lock) {
-    Table table({"LOCK " + text_of(lock, "name"), "SESSION", "MODE", "TOKEN", "SINCE", "HELD FOR",
+void print_explanation(const Context& context, JsonView lock) {
+    Table table({"LOCK " + lock["name"].text(), "SESSION", "MODE", "TOKEN", "SINCE", "HELD FOR",
                  "EXPIRES IN"});
-    for (const auto& holder : array_in(lock, "holders")) {
-        table.add({"held by", session_label(holder), text_of(holder, "mode"),
-                   text_of(holder, "token"), text_of(holder, "since"), text_of(holder, "held_for"),
-                   text_of(holder, "expires_in")});
+    for (const JsonView holder : lock["holders"].elements()) {
+        table.add({"held by", session_label(holder), holder["mode"].text(), holder["token"].text(),
+                   holder["since"].text(), holder["held_for"].text(), holder["expires_in"].text()});
     }
-    if (!lock.value("held", false)) table.add({{"free", Tone::good}});
-    for (const auto& waiter : array_in(lock, "queue")) {
-        table.add({{"waiting " + text_of(waiter, "position"), Tone::warning},
+    if (!lock["held"].is_true()) table.add({{"free", Tone::good}});
+    for (const JsonView waiter : lock["queue"].elements()) {
+        table.add({{"waiting " + waiter["position"].text(), Tone::warning},
                    session_label(waiter),
-                   text_of(waiter, "mode"),
+                   waiter["mode"].text(),
                    "",
-                   text_of(waiter, "since")});
+                   waiter["since"].text()});
     }
-    if (const auto delay = object_in(lock, "delay"); !delay.empty()) {
+    if (const JsonView delay = lock["delay"]; !delay.names().empty()) {
         table.add({{"delayed", Tone::warning},
                    "",
                    "",
                    "",
-                   text_of(delay, "since"),
+                   delay["since"].text(),
                    "",
-                   text_of(delay, "remaining")});
+                   delay["remaining"].text()});
     }
-    const auto last = object_in(lock, "last_release");
-    if (!last.empty()) {
-        const std::string reason = text_of(last, "reason");
+    const JsonView last = lock["last_release"];
+    if (!last.names().empty()) {
+        const std::string reason = last["reason"].text();
         // By whom it was given back is history; that somebody lost it is to be seen.
         const bool lost = reason == "forced" || reason == "expired";
         table.add({{"last " + reason, lost ? Tone::bad : Tone::plain},
                    session_label(last),
                    "",
-                   text_of(last, "token"),
-                   text_of(last, "at")});
+                   last["token"].text(),
+                   last["at"].text()});
     }
     table.print(context);
-    for (const auto& holder : array_in(lock, "holders")) {
-        const auto asked = object_in(holder, "asked_to_let_go");
-        if (asked.empty()) continue;
-        context.out << text_of(holder, "session") << " was asked to release the lock by "
-                    << printable(text_of(asked, "author") + ": " + text_of(asked, "reason"))
-                    << '\n';
+    for (const JsonView holder : lock["holders"].elements()) {
+        const JsonView asked = holder["asked_to_let_go"];
+        if (asked.names().empty()) continue;
+        context.out << holder["session"].text() << " was asked to release the lock by "
+                    << printable(asked["author"].text() + ": " + asked["reason"].text()) << '\n';
     }
-    const std::string limit = text_of(lock, "limit");
+    const std::string limit = lock["limit"].text();
     if (!limit.empty()) context.out << lock_mode(lock) << " permits in use\n";
-    if (text_of(last, "reason") == "forced") {
-        context.out << "forced by " << printable(text_of(last, "author")) << ": "
-                    << printable(text_of(last, "comment")) << '\n';
+    if (last["reason"].text() == "forced") {
+        context.out << "forced by " << printable(last["author"].text()) << ": "
+                    << printable(last["comment"].text()) << '\n';
     }
 }
 
 void show_lock(const Context& context, const std::string& name) {
     const auto lock = request(context, {.target = "/v1/locks/" + percent_encode(name)});
-    print_result(context, lock, holder_tokens(lock), [&] { print_explanation(context, lock); });
+    const JsonDocument document = JsonDocument::of(lock);
+    print_result(context, lock, holder_tokens(document.root()),
+                 [&] { print_explanation(context, document.root()); });
 }
 
 struct ReleaseOptions {

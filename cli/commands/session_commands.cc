@@ -23,30 +23,31 @@ struct NewOptions {
     std::vector<std::string> metadata{};  // NAME=VALUE each.
 };
 
-std::string joined_names(const nlohmann::json& session, const char* member) {
-    const auto names = texts_in(session, member);
+std::string joined_names(JsonView session, const std::string& member) {
+    std::vector<std::string> names;
+    for (const JsonView name : session[member].elements()) names.push_back(name.text());
     const std::string text = join_list(names);
     const std::size_t shown = names.size();
-    const auto count = session.value(std::string(member) + "_count", shown);
+    const std::uint64_t count = session[member + "_count"].number(shown);
     return count > shown ? text + " and " + std::to_string(count - shown) + " more" : text;
 }
 
-void print_session_table(const Context& context, const nlohmann::json& session) {
-    Table table({"SESSION", text_of(session, "id")});
+void print_session_table(const Context& context, JsonView session) {
+    Table table({"SESSION", session["id"].text()});
     for (const char* member :
          {"name", "ttl", "expires_in", "leader_start", "lock_delay", "created_at"}) {
-        table.add({member, text_of(session, member)});
+        table.add({member, session[member].text()});
     }
     table.add({"held", joined_names(session, "held")});
     table.add({"waiting", joined_names(session, "waiting")});
-    table.add({"keys", text_of(session, "keys")});
-    table.add({"metadata", text_of(session, "metadata")});
+    table.add({"keys", session["keys"].text()});
+    table.add({"metadata", session["metadata"].text()});
     table.print(context);
 }
 
 void print_session(const Context& context, const nlohmann::json& session) {
     print_result(context, session, text_of(session, "id"),
-                 [&] { print_session_table(context, session); });
+                 [&] { print_session_table(context, JsonDocument::of(session).root()); });
 }
 
 void create(const Context& context, const NewOptions& options) {
@@ -63,21 +64,20 @@ void create(const Context& context, const NewOptions& options) {
 }
 
 void list_sessions(const Context& context) {
-    const auto sessions = require(fetch_all(context.client(), "/v1/sessions?", "sessions"));
     const auto names = [](const char* member) {
-        return [member](const nlohmann::json& session) { return joined_names(session, member); };
+        return [member](JsonView session) { return joined_names(session, member); };
     };
-    print_list(context, sessions,
-               {column("SESSION", "id"),
-                column("NAME", "name"),
-                {"TTL",
-                 [](const nlohmann::json& session) {
-                     return text_of(session, "ttl") == "0s" ? "none" : text_of(session, "ttl");
-                 }},
-                column("EXPIRES IN", "expires_in"),
-                {"HOLDS", names("held")},
-                {"WAITS FOR", names("waiting")}},
-               "id");
+    print_pages(context, {"/v1/sessions?", "sessions"},
+                {column("SESSION", "id"),
+                 column("NAME", "name"),
+                 {"TTL",
+                  [](JsonView session) {
+                      return session["ttl"].is("0s") ? "none" : session["ttl"].text();
+                  }},
+                 column("EXPIRES IN", "expires_in"),
+                 {"HOLDS", names("held")},
+                 {"WAITS FOR", names("waiting")}},
+                "id");
 }
 
 void show_session(const Context& context, const std::string& id) {

@@ -3,9 +3,11 @@
 #include "cli/commands.h"
 #include "cli/commands/guard.h"
 #include "cli/commands/key_calls.h"
+#include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/files/files.h"
 #include "cli/output/render.h"
+#include "cli/output/value.h"
 #include "cli/runner.h"
 
 namespace gavel::cli {
@@ -22,7 +24,11 @@ std::string result_of(const std::string& operation, const nlohmann::json& result
     if (operation == "put") return "version " + text_of(result, "version");
     if (operation == "delete") return text_of(result, "deleted") + " deleted";
     if (text_of(result, "exists") != "true") return "no such key";
-    if (result.contains("value")) return value_cell(result, value_columns_in_line);
+    // A view would sort the members of a stored object.
+    if (result.contains("value") && result["value"].is_binary())
+        return printable_start(text_of(result, "value"), value_columns_in_line);
+    if (result.contains("value"))
+        return value_cell(JsonDocument::of(result).root(), value_columns_in_line);
     return "revision " + text_of(result, "revision") + ", since overwritten";
 }
 

@@ -17,6 +17,8 @@
 #include <vector>
 
 #include "base/hex.h"
+#include "base/str_append.h"
+#include "base/utf8.h"
 #include "cli/client/api_call.h"
 #include "cli/client/client.h"
 #include "cli/client/destination.h"
@@ -26,10 +28,11 @@
 #include "cli/commands/key_calls.h"
 #include "cli/common/content_type.h"
 #include "cli/common/json.h"
+#include "cli/common/json_view.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/lock/supervisor.h"
-#include "cli/output/render.h"
+#include "cli/output/value.h"
 #include "cli/process/child.h"
 #include "cli/process/signals.h"
 
@@ -129,12 +132,29 @@ public:
     }
 
 private:
+    // An event while it is being handled.
     struct Event {
+        std::string_view type;
+        std::uint64_t revision;
+        JsonView data;
+        const EventId* id = nullptr;
+    };
+
+    // An event that waits for the command.
+    struct PendingEvent {
         std::string type;
         std::uint64_t revision;
-        nlohmann::json data;
+        std::string name;
+        std::string line;
 
         bool is_of_key() const { return type == "put" || type == "delete"; }
+    };
+
+    // What --snapshot remembers of a key, a holder or a member.
+    struct There {
+        std::uint64_t revision = 0;
+        std::uint64_t stream = 0;  // The last one that brought it; 0: none that counts.
+        std::string line{};        // It is empty for a key, of which there may be millions.
     };
 
     void say_once(const std::string& notice) {
@@ -179,13 +199,17 @@ private:
         const auto began = std::chrono::steady_clock::now();
         auto answer = client_.stream(call, [&](std::string_view piece) {
             opened_ = true;
-            for (const auto& event : parser.feed(piece)) {
+            for (auto& event : parser.feed(piece)) {
                 // A member that cannot serve the watch yet opens a stream, too, but sends no event.
                 report_contact();
-                if (!take(event) || !is_written()) return false;
+                if (!take(std::move(event)) || !is_written()) return false;
             }
-            return !parser.too_long();
+            // Output waits only for the events that have already arrived.
+            context_.out.flush();
+            return is_written() && !parser.too_long();
         });
+        context_.out.flush();
+        is_written();
         limits_.on_end(std::chrono::steady_clock::now() - began,
                        !answer && answer.error().code == "timed-out");
         return answer;
@@ -219,36 +243,39 @@ private:
     }
 
     // False ends the watch, with exit_code_ set.
-    bool take(const SseEvent& event) {
-        const auto id = event.id ? parse_event_id(*event.id) : std::nullopt;
-        auto data = parse_json_preserving(event.data, "value");
-        add_readable_value(data);
-        if (event.type == "reset") return begin_anew(id, data);
-        if (event.type == "access" && data.is_object()) {
+    bool take(SseEvent received) {
+        const auto id = received.id ? parse_event_id(*received.id) : std::nullopt;
+        const JsonDocument document(std::move(received.data));
+        const JsonView data = document.root();
+        const std::string_view type = received.type;
+        if (type == "reset") return begin_anew(id, data);
+        if (type == "access" && data.is_object()) {
             // An access token from sign-in expires routinely, and the next stream renews it.
             const auto& credentials = client_.present().credentials;
             const bool is_renewed = credentials && credentials->sign_in() != nullptr &&
-                                    text_of(data, "reason") == "unauthenticated";
-            if (!is_renewed) context_.say(text_of(data, "detail"));
+                                    data["reason"].is("unauthenticated");
+            if (!is_renewed) context_.say(data["detail"].text());
             // Only a new snapshot shows what may be read from now on.
             // A permission change while the watch is disconnected causes no new snapshot.
-            if (options_.snapshot && text_of(data, "reason") == "rights-changed")
-                position_.forget();
+            if (options_.snapshot && data["reason"].is("rights-changed")) position_.forget();
             return true;
         }
-        if (data.is_object() && data.value("snapshot", false)) {
-            const bool goes_on = event.type == "bookmark" ? close_snapshot(id, data)
-                                                          : take_of_snapshot(event.type, data);
+        const auto revision = parse_integer(data["revision"].text());
+        if (data["snapshot"].is_true()) {
+            if (!revision) return true;
+            const bool goes_on = type == "bookmark"
+                                     ? close_snapshot({type, *revision, data, id ? &*id : nullptr})
+                                     : take_of_snapshot({type, *revision, data});
             return goes_on && !exit_code_;
         }
-        if (event.type == "bookmark") limits_.on_caught_up();
-        static const std::set<std::string> changes{"put", "delete", "lock", "member"};
-        const auto revision = parse_integer(text_of(data, "revision"));
-        if (changes.contains(event.type) && revision && position_.is_new(*revision, id)) {
-            if (id) data["id"] = id->text;
-            if (options_.snapshot) remember(event.type, *revision, data);
+        if (type == "bookmark") limits_.on_caught_up();
+        const bool is_change =
+            type == "put" || type == "delete" || type == "lock" || type == "member";
+        if (is_change && revision && position_.is_new(*revision, id)) {
+            const Event event{type, *revision, data, id ? &*id : nullptr};
+            if (options_.snapshot) remember(event);
             open_revision_ = *revision;
-            if (!tell(event.type, *revision, data)) return false;
+            if (!tell(event)) return false;
         }
         if (!id) return true;
         position_.advance(*id);
@@ -258,23 +285,35 @@ private:
 
     // What is there is kept after the snapshot as well: behind a reset another one comes, which
     // does not tell what went meanwhile.
-    void remember(const std::string& type, std::uint64_t revision, const nlohmann::json& data) {
-        if (leaves(type, data)) {
-            there_.erase(identity_of(data));
+    void remember(const Event& event) {
+        if (leaves(event)) {
+            there_.erase(identity_of(event.data));
         } else {
-            there_[identity_of(data)] = {revision, streams_, without_value(data)};
+            there_[identity_of(event.data)] = trace_of(event);
         }
     }
 
-    bool tell(const std::string& type, std::uint64_t revision, const nlohmann::json& data) {
+    There trace_of(const Event& event) const {
+        return {event.revision, streams_, event.data["key"].exists() ? "" : line_of(event)};
+    }
+
+    // Returns the data of the last event about an entry of `there_`, without any value.
+    static nlohmann::json data_of(const std::string& identity, const There& there) {
+        if (!there.line.empty()) return parse_json(there.line);
+        return {{"key", identity.substr(identity.find(' ') + 1)}};
+    }
+
+    bool tell(const Event& event) {
         ++shown_;
         const bool is_for_people = context_.command.empty() && context_.format == Format::table;
-        if (!is_for_people && is_json_type(text_of(data, "content_type")) &&
-            !data.contains("value_base64"))
+        if (!is_for_people && !event.data["encoding"].is("base64") &&
+            is_json_type(event.data["content_type"].text()))
             say_once("JSON values may differ from the stored bytes; upgrade " +
                      client_.present().url());
-        show(type, revision, data);
-        if (!context_.command.empty()) pending_.push_back({type, revision, data});
+        show(event);
+        if (!context_.command.empty())
+            pending_.push_back(
+                {std::string(event.type), event.revision, name_of(event.data), line_of(event)});
         return is_written();
     }
 
@@ -282,56 +321,62 @@ private:
     bool complete(std::uint64_t revision, bool of_snapshot) {
         auto events = std::exchange(pending_, {});
         if (is_batch(events, of_snapshot)) {
-            CommandRun batch{environment_of("batch", revision, {{"snapshot", of_snapshot}})};
-            std::erase_if(events, [&batch](const Event& event) {
-                if (event.is_of_key()) batch.input += line_of(event.type, event.data) + '\n';
+            const JsonDocument data = JsonDocument::of({{"snapshot", of_snapshot}});
+            CommandRun batch{environment_of({"batch", revision, data.root()})};
+            std::erase_if(events, [&batch](const PendingEvent& event) {
+                if (event.is_of_key()) batch.input += event.line + '\n';
                 return event.is_of_key();
             });
             if (!run_command(std::move(batch))) return false;
         }
-        for (const auto& [type, own_revision, data] : events) {
-            if (!run_command(type, own_revision, data)) return false;
+        for (const auto& [type, own_revision, name, line] : events) {
+            const JsonDocument data(line);
+            if (!run_command({environment_of({type, own_revision, data.root()}), line + '\n'}))
+                return false;
         }
         has_completed_ = true;
-        if (options_.count && shown_ >= *options_.count) exit_code_ = exit_success;
+        if (options_.count && shown_ >= *options_.count) {
+            context_.out.flush();
+            if (is_written()) exit_code_ = exit_success;
+        }
         return !exit_code_;
     }
 
     // Several keys make a batch, and so does the first snapshot of a tree without keys.
-    bool is_batch(const std::vector<Event>& events, bool of_snapshot) const {
+    bool is_batch(const std::vector<PendingEvent>& events, bool of_snapshot) const {
         if (context_.command.empty() || options_.per_event) return false;
-        const auto first = std::ranges::find_if(events, &Event::is_of_key);
+        const auto first = std::ranges::find_if(events, &PendingEvent::is_of_key);
         if (first == events.end()) {
             const auto& prefix = options_.prefix;
             return of_snapshot && !has_completed_ && prefix &&
                    (prefix->empty() || prefix->ends_with('/'));
         }
-        return std::any_of(first, events.end(), [&first](const Event& other) {
-            return other.is_of_key() && name_of(other.data) != name_of(first->data);
+        return std::any_of(first, events.end(), [&first](const PendingEvent& other) {
+            return other.is_of_key() && other.name != first->name;
         });
     }
 
     // A snapshot has no place to resume at before it is closed: a stream that breaks within it
     // brings it anew, as it is then. What was shown of it is not shown again.
-    bool take_of_snapshot(const std::string& type, const nlohmann::json& data) {
-        const std::string name = identity_of(data);
-        const auto revision = parse_integer(text_of(data, "revision"));
-        if (!revision) return true;
-        if (leaves(type, data)) return there_.erase(name) == 0 || tell(type, *revision, data);
-        auto& seen = there_[name];
+    bool take_of_snapshot(const Event& event) {
+        std::string identity = identity_of(event.data);
+        if (leaves(event)) return there_.erase(identity) == 0 || tell(event);
+        // A snapshot is sorted, so the hint mostly saves the search.
+        There& seen = there_.try_emplace(there_.end(), std::move(identity))->second;
         // A member's revision is that of the reading.
         const auto stays = [&](const char* field) {
-            return text_of(seen.data, field) == text_of(data, field);
+            return JsonDocument(seen.line).root()[field].text() == event.data[field].text();
         };
-        if (type == "member" && seen.stream != 0 && !stays("member_id")) {
+        const bool is_member = event.type == "member";
+        if (is_member && seen.stream != 0 && !stays("member_id")) {
             // Another member has taken its name.
-            if (!tell_gone(std::exchange(seen, {}).data, *revision)) return false;
+            if (!tell_gone(parse_json(std::exchange(seen, {}).line), event.revision)) return false;
         }
         const bool known =
-            type == "member" ? stays("role") && stays("peer_address") : seen.revision == *revision;
+            is_member ? stays("role") && stays("peer_address") : seen.revision == event.revision;
         if (seen.stream == 0 || !known) {
-            seen = {*revision, streams_, without_value(data)};
-            return tell(type, *revision, data);
+            seen = trace_of(event);
+            return tell(event);
         }
         seen.stream = streams_;
         return true;
@@ -343,30 +388,27 @@ private:
         gone["snapshot"] = true;
         if (!is_key) gone["change"] = gone.contains("lock") ? "released" : "removed";
         const auto* type = is_key ? "delete" : gone.contains("lock") ? "lock" : "member";
-        return tell(type, revision, gone);
+        return tell({type, revision, JsonDocument::of(gone).root()});
     }
 
-    bool close_snapshot(const std::optional<EventId>& id, nlohmann::json data) {
-        const auto revision = parse_integer(text_of(data, "revision"));
-        if (!id || !revision) return true;
+    bool close_snapshot(const Event& bookmark) {
+        if (bookmark.id == nullptr) return true;
         for (auto at = there_.begin(); at != there_.end();) {
-            const bool is_missing = at->second.stream != streams_;
-            const auto is_gone = is_missing && is_partial_ ? has_gone(at->second.data) : is_missing;
-            if (!is_gone) return false;  // The next stream brings the snapshot again.
-            if (!*is_gone) {
+            if (at->second.stream == streams_) {
                 ++at;
                 continue;
             }
             // It was there when another stream brought it.
-            auto gone = std::move(at->second.data);
-            at = there_.erase(at);
-            if (!tell_gone(std::move(gone), *revision)) return false;
+            auto missing = data_of(at->first, at->second);
+            const auto is_gone = is_partial_ ? has_gone(missing) : true;
+            if (!is_gone) return false;  // The next stream brings the snapshot again.
+            at = *is_gone ? there_.erase(at) : std::next(at);
+            if (*is_gone && !tell_gone(std::move(missing), bookmark.revision)) return false;
         }
-        position_.begin_anew(*id);
+        position_.begin_anew(*bookmark.id);
         open_revision_ = 0;
-        if (!complete(*revision, true)) return false;
-        data["id"] = id->text;
-        if (context_.prints_json()) show("bookmark", *revision, data);
+        if (!complete(bookmark.revision, true)) return false;
+        if (context_.prints_json()) show(bookmark);
         return true;
     }
 
@@ -387,8 +429,8 @@ private:
         return told ? std::optional(told->value("allowed", false)) : std::nullopt;
     }
 
-    bool begin_anew(const std::optional<EventId>& id, const nlohmann::json& data) {
-        const bool foreign = data.is_object() && text_of(data, "reason") == "other-cluster";
+    bool begin_anew(const std::optional<EventId>& id, JsonView data) {
+        const bool foreign = data["reason"].is("other-cluster");
         context_.say(foreign ? "some changes were missed: the endpoint now belongs to a different "
                                "or re-created cluster"
                              : "some changes were missed: they are older than the history that the "
@@ -407,122 +449,132 @@ private:
         if (foreign) {
             for (auto& [name, seen] : there_) seen.stream = 0;
         }
-        const auto told = data.is_object() ? data : nlohmann::json::object();
-        const auto revision = parse_integer(text_of(told, "revision")).value_or(0);
-        if (context_.prints_json()) show("reset", revision, told);
-        return context_.command.empty() || run_command("reset", revision, told);
+        const JsonDocument nothing("{}");
+        const Event reset{"reset", data["revision"].number(),
+                          data.is_object() ? data : nothing.root()};
+        if (context_.prints_json()) show(reset);
+        return context_.command.empty() ||
+               run_command({environment_of(reset), line_of(reset) + '\n'});
     }
 
-    static bool leaves(const std::string& type, const nlohmann::json& data) {
-        const std::string change = text_of(data, "change");
+    static bool leaves(const Event& event) {
         // Whatever happens to a lock but a grant, nobody holds it by that.
-        if (type == "lock") return change != "acquired";
-        return type == "delete" || change == "removed";
+        if (event.type == "lock") return !event.data["change"].is("acquired");
+        return event.type == "delete" || event.data["change"].is("removed");
     }
 
     // Of what an event tells. Several sessions may hold one lock; no name has an end of line.
-    static std::string identity_of(const nlohmann::json& data) {
-        if (data.contains("key")) return "key " + name_of(data);
-        if (!data.contains("lock")) return "member " + name_of(data);
-        return "lock " + name_of(data) + '\n' + text_of(data, "session");
+    static std::string identity_of(JsonView data) {
+        if (data["key"].exists()) return "key " + name_of(data);
+        if (!data["lock"].exists()) return "member " + name_of(data);
+        return "lock " + name_of(data) + '\n' + data["session"].text();
     }
 
-    // There may be millions of keys, and nobody asks for their values again.
-    static nlohmann::json without_value(const nlohmann::json& data) {
-        if (!data.contains("key")) return data;
-        auto kept = nlohmann::json::object();
-        kept["key"] = name_of(data);
-        return kept;
-    }
-
-    static std::string name_of(const nlohmann::json& data) {
+    static std::string name_of(JsonView data) {
         for (const auto* member : {"key", "lock", "name"}) {
-            if (data.contains(member)) return text_of(data, member);
+            if (data[member].exists()) return data[member].text();
         }
         return "";
     }
 
-    static std::string lock_account_of(const nlohmann::json& data) {
-        const std::string change = text_of(data, "change");
+    static std::string lock_account_of(JsonView data) {
+        const std::string change = data["change"].text();
         if (change == "delay_ended") return "lock-delay ended by " + forced_by(data);
-        const std::string what = change + " by " + text_of(data, "session") + ", fencing token " +
-                                 text_of(data, "token");
+        const std::string what =
+            change + " by " + data["session"].text() + ", fencing token " + data["token"].text();
         if (change != "broken") return what;
-        return "taken from " + text_of(data, "session") + ", fencing token " +
-               text_of(data, "token") + ", by " + forced_by(data);
+        return "taken from " + data["session"].text() + ", fencing token " + data["token"].text() +
+               ", by " + forced_by(data);
     }
 
-    static std::string forced_by(const nlohmann::json& data) {
-        const std::string author = text_of(data, "author"), comment = text_of(data, "comment");
+    static std::string forced_by(JsonView data) {
+        const std::string author = data["author"].text(), comment = data["comment"].text();
         return (author.empty() ? "an administrator" : author) +
                (comment.empty() ? "" : ": " + comment);
     }
 
     // What happened, for people.
-    static std::string account_of(const std::string& type, const nlohmann::json& data) {
+    static std::string account_of(std::string_view type, JsonView data) {
         if (type == "put") {
-            const auto text = data.contains("encoding") ? std::nullopt : exact_value(data);
-            return text ? shorten(printable(*text), value_columns_in_line)
-                        : value_cell(data, value_columns_in_line);
+            const auto exact = exact_value(data);
+            if (exact && valid_utf8(*exact)) return printable_start(*exact, value_columns_in_line);
+            if (data["encoding"].exists()) return value_cell(data, value_columns_in_line);
+            return printable_start(embedded_value(data), value_columns_in_line);
         }
         if (type == "lock") {
             return lock_account_of(data);
         }
-        if (type == "member" && text_of(data, "change") == "moved") {
-            return "moved to " + text_of(data, "peer_address");
+        if (type == "member" && data["change"].text() == "moved") {
+            return "moved to " + data["peer_address"].text();
         }
         if (type == "member") {
-            return text_of(data, "change") + ", " + text_of(data, "role") + ", effective at slot " +
-                   text_of(data, "from_slot");
+            return data["change"].text() + ", " + data["role"].text() + ", effective at slot " +
+                   data["from_slot"].text();
         }
         return "";
     }
 
-    void show(const std::string& type, std::uint64_t revision, nlohmann::json data) {
+    void show(const Event& event) {
         if (!context_.command.empty()) return;  // Standard output is the command's.
+        const auto& [type, revision, data, id] = event;
+        std::string line;
         if (context_.format == Format::value) {
             if (type == "delete")
                 context_.say(name_of(data) + " was deleted at revision " +
                              std::to_string(revision));
-            print(exact_value(data).value_or(value_text(data)));
+            auto exact = exact_value(data);
+            line = exact ? *std::move(exact) : embedded_value(data);
         } else if (context_.format != Format::table) {
-            print(line_of(type, std::move(data)));
+            line = line_of(event);
         } else {
             const std::string what = account_of(type, data);
-            const bool there = data.value("snapshot", false) && !leaves(type, data);
-            print(std::to_string(revision) + "  " + (there ? "existing" : type) + "  " +
-                  printable(name_of(data)) + (what.empty() ? "" : "  ") + printable(what));
+            const bool there = data["snapshot"].is_true() && !leaves(event);
+            str_append(line, revision, "  ", there ? std::string_view("existing") : type, "  ");
+            append_printable(line, name_of(data));
+            if (!what.empty()) line += "  ";
+            append_printable(line, what);
         }
+        context_.out << line << '\n';
     }
 
-    void print(const std::string& line) { context_.out << line << std::endl; }
+    // A member of 0.3.0 embeds a JSON value, whose members must keep their order.
+    static std::string embedded_value(JsonView data) {
+        const JsonView value = data["value"];
+        return value.is_string() ? value.text() : value.compact();
+    }
 
     // The event as one line of JSON.
-    static std::string line_of(const std::string& type, nlohmann::json data) {
-        data["event"] = type;
-        return write_json(data);
+    static std::string line_of(const Event& event) {
+        std::string type, id, line;
+        append_json_string(type, event.type);
+        if (event.id != nullptr) append_json_string(id, event.id->text);
+        const std::string value =
+            event.data["value"].is_structured() ? embedded_value(event.data) : "";
+        std::vector<JsonMember> added{{"event", type}};
+        if (!id.empty()) added.push_back({"id", id});
+        if (!value.empty()) added.push_back({"value", value});
+        line.reserve(2 * event.data.raw().size());
+        write_readable(line, event.data, {}, std::move(added));
+        return line;
     }
 
     // Each name is always there, so that none comes from a command around this one; empty where
     // the event has nothing for it. GAVEL_SESSION is not ours to set: a command that `gavel lock`
     // runs, and what it runs, writes with --guard by it.
-    static Variables environment_of(const std::string& type, std::uint64_t revision,
-                                    const nlohmann::json& data) {
-        const std::string change = text_of(data, "change");
-        const bool of_snapshot = data.value("snapshot", false);
+    static Variables environment_of(const Event& event) {
+        const std::string type(event.type);
+        const JsonView data = event.data;
+        const std::string change = data["change"].text();
+        const bool of_snapshot = data["snapshot"].is_true();
         return {{"GAVEL_EVENT", type},
                 {"GAVEL_CHANGE", change.empty() ? type : change},
                 {"GAVEL_KEY", name_of(data)},
-                {"GAVEL_REVISION", std::to_string(revision)},
+                {"GAVEL_REVISION", std::to_string(event.revision)},
                 {"GAVEL_SNAPSHOT", of_snapshot ? "true" : "false"},
-                {"GAVEL_LOCK", text_of(data, "lock")},
-                {"GAVEL_TOKEN", text_of(data, "token")},
-                {"GAVEL_EVENT_SESSION", text_of(data, "session")},
-                {"GAVEL_MEMBER", text_of(data, "member_id")}};
-    }
-
-    bool run_command(const std::string& type, std::uint64_t revision, const nlohmann::json& data) {
-        return run_command({environment_of(type, revision, data), line_of(type, data) + '\n'});
+                {"GAVEL_LOCK", data["lock"].text()},
+                {"GAVEL_TOKEN", data["token"].text()},
+                {"GAVEL_EVENT_SESSION", data["session"].text()},
+                {"GAVEL_MEMBER", data["member_id"].text()}};
     }
 
     // Runs the command and waits for it to exit. Returns false if it did not succeed.
@@ -567,18 +619,13 @@ private:
     std::optional<Outage> outage_{};
     std::set<std::string> told_{};
     WatchPosition position_;
-    struct There {
-        std::uint64_t revision = 0;
-        std::uint64_t stream = 0;  // The last one that brought it; 0: none that counts.
-        nlohmann::json data = nlohmann::json::object();
-    };
     std::map<std::string, There> there_{};  // With --snapshot: as far as it was shown.
     std::uint64_t streams_ = 0;             // A reset begins another one.
     bool opened_ = false;
     bool is_partial_ = false;  // This stream leaves out what may not be read.
     std::uint64_t shown_ = 0;
-    std::vector<Event> pending_{};     // They wait for the end of their revision or snapshot.
-    std::uint64_t open_revision_ = 0;  // This is the revision of the latest change.
+    std::vector<PendingEvent> pending_{};  // They wait for the end of their revision or snapshot.
+    std::uint64_t open_revision_ = 0;      // This is the revision of the latest change.
     bool has_completed_ = false;
     std::optional<int> exit_code_{};
 };

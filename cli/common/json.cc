@@ -1,15 +1,15 @@
 #include "cli/common/json.h"
 
 #include <algorithm>
-#include <cmath>
+#include <charconv>
 #include <cstdint>
-#include <cstdlib>
-#include <limits>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
+#include "base/text_format.h"
 #include "base/utf8.h"
+#include "cli/common/json_view.h"
 
 namespace gavel::cli {
 
@@ -17,41 +17,9 @@ namespace {
 
 using nlohmann::json;
 
-// Checks the syntax of RFC 8259, section 6, because strtod also accepts other forms.
-bool is_json_number(std::string_view text) {
-    const auto take_one_of = [&text](std::string_view characters) {
-        const bool found = !text.empty() && characters.contains(text.front());
-        if (found) text.remove_prefix(1);
-        return found;
-    };
-    const auto take_digits = [&text] {
-        const std::size_t count = std::min(text.find_first_not_of("0123456789"), text.size());
-        text.remove_prefix(count);
-        return count;
-    };
-    take_one_of("-");
-    if (!take_one_of("0") && take_digits() == 0) return false;
-    if (take_one_of(".") && take_digits() == 0) return false;
-    if (take_one_of("eE")) {
-        take_one_of("+-");
-        if (take_digits() == 0) return false;
-    }
-    return text.empty();
-}
-
-// The JSON library rejects a number that overflows a double.
-bool overflows_double(const char* number, std::size_t length) {
-    const std::string_view text(number, length);
-    const bool may_overflow = length > std::numeric_limits<double>::max_exponent10 ||
-                              text.find_first_of("eE") != std::string_view::npos;
-    return may_overflow && is_json_number(text) && std::isinf(std::strtod(number, nullptr));
-}
-
-// Returns the numbers in `text`, in order. In `readable`, which is a copy of `text`, it replaces
-// those that overflow a double with 0.
-std::vector<std::string_view> take_numbers(std::string_view text, std::string& readable) {
+// The JSON library rejects a number that overflows a double, so this replaces each with 0.
+std::string without_huge_numbers(std::string text) {
     constexpr std::string_view first_of_token = "\"-0123456789";
-    std::vector<std::string_view> numbers;
     std::size_t at = text.find_first_of(first_of_token);
     while (at < text.size()) {
         std::size_t end = at + 1;
@@ -60,162 +28,136 @@ std::vector<std::string_view> take_numbers(std::string_view text, std::string& r
             ++end;
         } else {
             end = std::min(text.find_first_not_of("+-.0123456789eE", end), text.size());
-            numbers.push_back(text.substr(at, end - at));
-            if (overflows_double(readable.c_str() + at, end - at)) {
-                readable.replace(at, end - at, end - at, ' ');
-                readable[at] = '0';
+            if (JsonDocument(text.substr(at, end - at)).has_huge_number()) {
+                text.replace(at, end - at, end - at, ' ');
+                text[at] = '0';
             }
         }
         at = text.find_first_of(first_of_token, end);
     }
-    return numbers;
+    return text;
 }
 
-// Builds a document from the JSON library's SAX events.
-class DocumentBuilder {
-public:
-    explicit DocumentBuilder(const std::vector<std::string_view>& numbers) : numbers_(numbers) {}
+// Receives the JSON library's SAX events.
+struct ErrorFinder {
+    std::size_t bytes_read = 0;
 
-    bool null() { return add(nullptr); }
-    bool boolean(bool value) { return add(value); }
-    bool number_integer(std::int64_t value) { return number(value); }
-    bool number_unsigned(std::uint64_t value) { return number(value); }
-    bool number_float(double value, const std::string&) { return number(value); }
-    bool string(std::string& value) { return add(std::move(value)); }
-    bool binary(json::binary_t&) { return false; }
-    bool start_object(std::size_t) { return begin(json::object()); }
-    bool start_array(std::size_t) { return begin(json::array()); }
-    bool end_object() { return end(); }
-    bool end_array() { return end(); }
-    bool key(const std::string& name) {
-        member_ = &(*open_.back())[name];
-        return true;
-    }
+    static bool null() { return true; }
+    static bool boolean(bool) { return true; }
+    static bool number_integer(std::int64_t) { return true; }
+    static bool number_unsigned(std::uint64_t) { return true; }
+    static bool number_float(double, const std::string&) { return true; }
+    static bool string(std::string&) { return true; }
+    static bool binary(json::binary_t&) { return true; }
+    static bool start_object(std::size_t) { return true; }
+    static bool start_array(std::size_t) { return true; }
+    static bool end_object() { return true; }
+    static bool end_array() { return true; }
+    static bool key(const std::string&) { return true; }
     bool parse_error(std::size_t at, const std::string&, const json::exception&) {
-        error_ = at;
+        bytes_read = at;
         return false;
     }
-
-    json take() { return std::move(root_); }
-    std::size_t error() const { return error_; }
-
-private:
-    bool number(const json& value) {
-        if (next_ == numbers_.size()) return false;
-        const std::string_view text = numbers_[next_++];
-        if (value.dump() == text) return add(value);
-        return add(json::binary(json::binary_t::container_type(text.begin(), text.end())));
-    }
-    json& put(json value) {
-        if (open_.empty()) return root_ = std::move(value);
-        if (open_.back()->is_object()) return *member_ = std::move(value);
-        return open_.back()->emplace_back(std::move(value));
-    }
-    bool add(json value) {
-        put(std::move(value));
-        return true;
-    }
-    bool begin(json empty) {
-        open_.push_back(&put(std::move(empty)));
-        return true;
-    }
-    bool end() {
-        open_.pop_back();
-        return true;
-    }
-
-    const std::vector<std::string_view>& numbers_;
-    std::size_t next_ = 0;
-    json root_;
-    std::vector<json*> open_;  // This is the path from the root to the current container.
-    json* member_ = nullptr;   // This is the member whose name was read last.
-    std::size_t error_ = 0;
 };
 
-bool has_preserved_number(const json& document) {
-    if (!document.is_structured()) return document.is_binary();
-    return std::any_of(document.begin(), document.end(), has_preserved_number);
+json json_number_of(std::string_view text) {
+    if (const auto natural = parse_integer(text)) return *natural;
+    if (const auto negative = parse_integer<std::int64_t>(text); negative.value_or(0) < 0)
+        return *negative;
+    double fraction = 0;
+    std::from_chars(text.data(), text.data() + text.size(), fraction);
+    if (json(fraction).dump() == text) return fraction;
+    return json::binary(json::binary_t::container_type(text.begin(), text.end()));
 }
 
-// Invalid UTF-8 is replaced, so that such a name cannot terminate the program.
-std::string dump(const json& document, int indent) {
-    return document.dump(indent, ' ', false, json::error_handler_t::replace);
+// Arrays and objects are returned empty.
+json shell_of(JsonView value) {
+    if (value.is_string()) return value.text();
+    if (value.is_object()) return json::object();
+    if (value.is_array()) return json::array();
+    if (value.is_null()) return nullptr;
+    if (value.is_true() || value.raw() == "false") return value.is_true();
+    return value.exists() ? json_number_of(value.raw()) : json(json::value_t::discarded);
 }
 
-// Writes the same layout as the JSON library, but also handles numbers that are preserved as text.
-void write(const json& value, std::size_t indent, std::size_t level, std::string& into) {
-    if (value.is_binary()) {
-        const auto& text = value.get_binary();
-        into.append(text.begin(), text.end());
-        return;
-    }
-    if (!value.is_structured() || value.empty()) {
-        into += dump(value, -1);
-        return;
-    }
-    const auto begin_line = [&](std::size_t at_level) {
-        if (indent > 0) into.append(1, '\n').append(indent * at_level, ' ');
-    };
-    const bool is_object = value.is_object();
-    into += is_object ? '{' : '[';
-    for (auto at = value.begin(); at != value.end(); ++at) {
-        if (at != value.begin()) into += ',';
-        begin_line(level + 1);
-        if (is_object) into.append(dump(at.key(), -1)).append(indent > 0 ? ": " : ":");
-        write(*at, indent, level + 1, into);
-    }
-    begin_line(level);
-    into += is_object ? '}' : ']';
-}
+// Writes the same layout as the JSON library, but also handles what is preserved as text.
+struct TreeWriter {
+    std::size_t indent;
+    bool keeps_invalid_utf8;
+    std::string out{};
 
-// `object` must be a valid JSON object, and `member` must need no escaping.
-std::string text_of_member(std::string_view object, const std::string& member) {
-    const std::string name = '"' + member + "\":";
-    std::string text;  // This is the current member, including its name.
-    int level = 0;
-    bool is_quoted = false;
-    for (std::size_t at = 0; at < object.size(); ++at) {
-        const char c = object[at];
-        if (is_quoted || c == '"') {
-            text += c;
-            if (c == '\\') text += object[++at];
-            if (c == '"') is_quoted = !is_quoted;
-        } else if (level == 1 && (c == ',' || c == '}')) {
-            if (text.starts_with(name)) return text.substr(name.size());
-            text.clear();
-        } else if (c > ' ') {
-            if (level > 0) text += c;
-            if (c == '{' || c == '[') ++level;
-            if (c == '}' || c == ']') --level;
+    // Invalid UTF-8 is replaced, so that such a name cannot terminate the program.
+    void write_string(const std::string& text) {
+        if (keeps_invalid_utf8 || valid_utf8(text)) return append_json_string(out, text);
+        out += json(text).dump(-1, ' ', false, json::error_handler_t::replace);
+    }
+
+    void write(const json& value, std::size_t level) {
+        if (value.is_string()) return write_string(value.get_ref<const std::string&>());
+        if (value.is_binary()) {
+            out.append(value.get_binary().begin(), value.get_binary().end());
+            return;
         }
+        if (!value.is_structured() || value.empty()) {
+            out += value.dump();
+            return;
+        }
+        const auto begin_line = [&](std::size_t at_level) {
+            if (indent > 0) out.append(1, '\n').append(indent * at_level, ' ');
+        };
+        const bool is_object = value.is_object();
+        out += is_object ? '{' : '[';
+        for (auto at = value.begin(); at != value.end(); ++at) {
+            if (at != value.begin()) out += ',';
+            begin_line(level + 1);
+            if (is_object) {
+                write_string(at.key());
+                out += indent > 0 ? ": " : ":";
+            }
+            write(*at, level + 1);
+        }
+        begin_line(level);
+        out += is_object ? '}' : ']';
     }
-    return {};
-}
+};
 
 }  // namespace
 
-json parse_json_preserving(std::string_view text, const std::string& member) {
-    json document = parse_json(text);
-    if (!document.is_object() || !document.contains(member) || !document[member].is_structured())
-        return document;
-    const std::string preserved = text_of_member(text, member);
-    if (!preserved.empty()) document[member] = json::binary({preserved.begin(), preserved.end()});
-    return document;
+// This does not recurse, because a file may be nested to any depth.
+JsonView::operator json() const {
+    json root = shell_of(*this);
+    std::vector<std::pair<json*, Children>> open;
+    if (is_structured()) open.emplace_back(&root, Children(*this));
+    while (!open.empty()) {
+        auto& [parent, rest] = open.back();
+        if (rest.empty()) {
+            open.pop_back();
+            continue;
+        }
+        const JsonView value = parent->is_object() ? (*rest).member_value() : *rest;
+        json& added = parent->is_object() ? (*parent)[(*rest).text()] : parent->emplace_back();
+        added = shell_of(value);
+        ++rest;
+        if (value.is_structured()) open.emplace_back(&added, Children(value));
+    }
+    return root;
 }
 
-json parse_json(std::string_view text) {
-    std::string readable(text);
-    const auto numbers = take_numbers(text, readable);
-    DocumentBuilder builder(numbers);
-    return json::sax_parse(readable, &builder) ? builder.take() : json(json::value_t::discarded);
+JsonDocument JsonDocument::of(const json& tree) {
+    TreeWriter writer{.indent = 0, .keeps_invalid_utf8 = true};
+    writer.write(tree, 0);
+    return {std::move(writer.out), false};
 }
 
+json parse_json(std::string_view text) { return JsonDocument(std::string(text)).root(); }
+
+// The JSON library knows the position. It takes a NUL for the end of the text.
 std::optional<std::string> find_json_error(std::string_view text) {
-    std::string readable(text);
-    const auto numbers = take_numbers(text, readable);
-    DocumentBuilder builder(numbers);
-    if (json::sax_parse(readable, &builder)) return std::nullopt;
-    const std::size_t bytes_read = std::min(builder.error(), text.size());
+    if (JsonDocument(std::string(text)).root().exists()) return std::nullopt;
+    ErrorFinder finder;
+    if (json::sax_parse(without_huge_numbers(std::string(text)), &finder))
+        return json_position(text, text.find('\0'));
+    const std::size_t bytes_read = std::min(finder.bytes_read, text.size());
     return json_position(text, std::max<std::size_t>(bytes_read, 1) - 1);
 }
 
@@ -227,10 +169,10 @@ std::string json_position(std::string_view text, std::size_t at) {
 }
 
 std::string write_json(const json& document, int indent) {
-    if (!has_preserved_number(document)) return dump(document, indent);
-    std::string text;
-    write(document, static_cast<std::size_t>(std::max(indent, 0)), 0, text);
-    return text;
+    TreeWriter writer{.indent = static_cast<std::size_t>(std::max(indent, 0)),
+                      .keeps_invalid_utf8 = false};
+    writer.write(document, 0);
+    return std::move(writer.out);
 }
 
 std::string text_of(const json& object, const std::string& member) {

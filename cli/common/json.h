@@ -16,10 +16,6 @@ namespace gavel::cli {
 // text in a binary value, a type that JSON itself lacks. Invalid JSON gives a discarded value.
 nlohmann::json parse_json(std::string_view text);
 
-// Works like parse_json(), but preserves the document's `member` as text without whitespace, if it
-// is an object or an array. Its members therefore keep their order and their duplicates.
-nlohmann::json parse_json_preserving(std::string_view text, const std::string& member);
-
 // Returns the position at which `text` stops being valid JSON, or nothing if it is valid.
 std::optional<std::string> find_json_error(std::string_view text);
 

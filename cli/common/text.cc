@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <numeric>
 #include <random>
 
@@ -36,22 +37,57 @@ std::string escape(char c) {
     return "\\x" + hex(static_cast<unsigned char>(c), 2);
 }
 
+// Returns how many of the first bytes are printable ASCII.
+std::size_t count_plain_bytes(std::string_view text) {
+    constexpr std::uint64_t ones = 0x0101'0101'0101'0101;
+    std::size_t count = 0;
+    for (std::uint64_t word = 0; text.size() - count >= sizeof word; count += sizeof word) {
+        std::memcpy(&word, text.data() + count, sizeof word);
+        // A byte above '~' or below ' ' sets a high bit in one of the three.
+        if (((word | (word + ones) | (word - ones * ' ')) & ones * 0x80) != 0) break;
+    }
+    while (count < text.size() && text[count] >= ' ' && text[count] <= '~') ++count;
+    return count;
+}
+
 }  // namespace
+
+std::size_t append_printable(std::string& out, std::string_view text) {
+    std::size_t shown = 0;
+    while (!text.empty()) {
+        std::size_t length = count_plain_bytes(text);
+        if (length > 0) {
+            out += text.substr(0, length);
+            shown += length;
+        } else if (utf8_length(text) > 0 && !begins_with_control(text)) {
+            length = utf8_length(text);
+            out += text.substr(0, length);
+            ++shown;
+        } else {
+            length = std::max<std::size_t>(utf8_length(text), 1);
+            // The code point of a control character is its last byte.
+            const std::string escaped = escape(text[length - 1]);
+            out += escaped;
+            shown += escaped.size();
+        }
+        text.remove_prefix(length);
+    }
+    return shown;
+}
 
 std::string printable(std::string_view text) {
     std::string safe;
-    while (!text.empty()) {
-        const std::size_t length = utf8_length(text);
-        const std::string_view character = text.substr(0, std::max<std::size_t>(length, 1));
-        if (length == 0 || begins_with_control(character)) {
-            // The code point of a control character is its last byte.
-            safe += escape(character.back());
-        } else {
-            safe += character;
-        }
-        text.remove_prefix(character.size());
-    }
+    append_printable(safe, text);
     return safe;
+}
+
+std::string printable_start(std::string_view text, std::size_t columns) {
+    const std::string_view start = text.substr(0, columns + 1);
+    if (columns == 0 || count_plain_bytes(start) < start.size())
+        return shorten(printable(text.substr(0, bytes_for_columns(columns))), columns);
+    std::string shown(text.substr(0, columns + 2));
+    if (text.size() > columns) shown.replace(columns - 1, std::string::npos, "…");
+    return shown;
 }
 
 std::size_t width(std::string_view text) { return count_characters(text); }

@@ -13,6 +13,13 @@ namespace gavel::cli {
 // are no UTF-8 become escapes such as \n or \x1b.
 std::string printable(std::string_view text);
 
+// Appends printable(text), and returns its width.
+std::size_t append_printable(std::string& out, std::string_view text);
+
+// Returns shorten(printable(text), columns), for which it reads at most bytes_for_columns().
+std::string printable_start(std::string_view text, std::size_t columns);
+constexpr std::size_t bytes_for_columns(std::size_t columns) { return 4 * (columns + 1); }
+
 // How many characters (code points) a UTF-8 text shows.
 std::size_t width(std::string_view text);
 

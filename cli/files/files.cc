@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <nlohmann/json.hpp>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "base/utf8.h"
 #include "cli/command_failure.h"
 #include "cli/common/json.h"
+#include "cli/common/json_view.h"
 #include "cli/files/atomic_file.h"
 #include "cli/files/input.h"
 
@@ -41,6 +43,15 @@ std::string decode_saved_json(const std::string& bytes, const std::string& file)
     if (const auto place = is_blank ? std::nullopt : find_json_error(*text))
         throw CommandFailure(input_name(file) + " is not valid JSON at " + *place);
     return *std::move(text);
+}
+
+std::optional<nlohmann::json> parse_saved_json(std::string bytes, const std::string& file) {
+    const JsonDocument document(std::move(bytes));
+    nlohmann::json tree = document.root();
+    if (!tree.is_discarded()) return std::make_optional(std::move(tree));
+    // This reports the error, unless the text is blank.
+    decode_saved_json(document.text(), file);
+    return std::nullopt;
 }
 
 void write_private_file(const std::filesystem::path& path, const std::string& text) {

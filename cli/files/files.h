@@ -2,6 +2,8 @@
 
 #include <filesystem>
 #include <mutex>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 
 #include "base/descriptor.h"
@@ -16,6 +18,8 @@ std::string read_saved_json(const std::string& file);
 
 // Works like read_saved_json(), for bytes that were already read from `file`.
 std::string decode_saved_json(const std::string& bytes, const std::string& file);
+// Like decode_saved_json(), but returns the parsed text. A blank text gives nothing.
+std::optional<nlohmann::json> parse_saved_json(std::string bytes, const std::string& file);
 
 // Replaces the file atomically. Only its owner can read it, as with all that follows.
 void write_private_file(const std::filesystem::path& path, const std::string& text);

@@ -182,11 +182,15 @@ std::string ImportWriter::type_of(const std::string& name, const std::string& va
 void ImportWriter::rehearse(const ImportedKeys& keys) {
     constexpr std::uint64_t unreachable_revision = (1ULL << 53U) - 1;
     load_schemas();
-    ImportedKeys probes = keys;
-    for (auto& [name, probe] : probes) {
-        probe.replaces = unreachable_revision;
+    ImportedKeys probes;
+    for (const auto& [name, key] : keys) {
         // Only a schema can reject a value, so the others are not sent twice.
-        if (!has_hidden_schemas_ && !has_schema(name)) probe.value.clear();
+        const bool needs_value = has_hidden_schemas_ || has_schema(name);
+        probes.emplace_hint(probes.end(), name,
+                            ImportedKey{.value = needs_value ? key.value : "",
+                                        .flags = key.flags,
+                                        .replaces = unreachable_revision,
+                                        .clears_flags = key.clears_flags});
     }
     is_rehearsal_ = true;
     write_keys(probes);
@@ -259,10 +263,11 @@ void ImportWriter::send(Batch& batch) {
     const nlohmann::json& conditions = taken.conditions;
     if (operations.empty()) return;
     Call call = by_consul
-                    ? Call{.method = "PUT", .target = "/v1/txn", .body = operations.dump()}
+                    ? Call{.method = "PUT", .target = "/v1/txn", .body = write_json(operations)}
                     : Call{.method = "POST",
                            .target = "/v1/transactions",
-                           .body = nlohmann::json{{"if", conditions}, {"then", operations}}.dump()};
+                           .body = R"({"if":)" + write_json(conditions) + R"(,"then":)" +
+                                   write_json(operations) + '}'};
     const auto response = send(std::move(call), by_consul, operations);
     if (!response && response.error().status == 412 && is_rehearsal_) return;
     if (!response) throw CommandFailure(response.error());

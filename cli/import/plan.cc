@@ -1,16 +1,17 @@
 #include "cli/import/plan.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "base/base64.h"
-#include "base/hex.h"
 #include "base/utf8.h"
-#include "cli/client/api_call.h"
 #include "cli/commands/key_calls.h"
 #include "cli/common/content_type.h"
 #include "cli/common/json.h"
 #include "cli/common/text.h"
+#include "cli/import/existing_keys.h"
+#include "cli/output/value.h"
 #include "cli/runner.h"
 
 namespace gavel::cli {
@@ -64,26 +65,28 @@ std::string type_error(const std::string& type, const std::string& value) {
     return why.empty() ? why : "the existing key has the content type " + type + ", but " + why;
 }
 
-void compare_with_existing(ImportPlan& plan, const ImportRules& rules, const nlohmann::json& item) {
-    const auto found = plan.keys.find(text_of(item, "key"));
+void compare_with_existing(ImportPlan& plan, const ImportRules& rules, JsonView item) {
+    const auto found = plan.keys.find(item["key"].text());
     if (found == plan.keys.end()) return;
     auto& [name, key] = *found;
-    const auto consul = object_in(item, "consul");
-    const std::string flags = consul.value("flags", "0");
+    const JsonView consul = item["consul"];
+    const std::string flags = consul["flags"].exists() ? consul["flags"].text() : "0";
+    const std::string value = item["value"].text();
     key.clears_flags = flags != "0" && key.flags == 0;
-    key.replaces = item.value("revision", std::uint64_t{0});
-    key.replaced_bytes = decode_base64(text_of(item, "value")).value_or("").size();
+    key.replaces = item["revision"].number();
+    key.replaced_bytes = decoded_size(value);
 
     // A write would leave the key with its session, whose expiry may delete it.
-    std::string why = consul.contains("session") ? "the existing key is locked by a Consul session"
+    std::string why = consul["session"].exists() ? "the existing key is locked by a Consul session"
                                                  : import_error(name, key, rules);
-    const bool has_same_value = text_of(item, "value") == base64(key.value);
+    const bool has_same_value =
+        key.replaced_bytes == key.value.size() && value == base64(key.value);
     if (why.empty() && !has_same_value && !needs_consul_api(name, key))
-        why = type_error(text_of(item, "content_type"), key.value);
+        why = type_error(item["content_type"].text(), key.value);
     if (!why.empty()) {
         plan.invalid.push_back(name + ": " + why);
         plan.keys.erase(found);
-    } else if (item.contains("session")) {
+    } else if (item["session"].exists()) {
         plan.different.push_back(name + ": the existing key is ephemeral");
     } else if (flags != std::to_string(key.flags)) {
         plan.different.push_back(name + ": the existing key has different flags");
@@ -166,17 +169,11 @@ void check_quotas(const Context& context, const ImportedKeys& keys) {
 }
 
 void compare_with_cluster(const Context& context, ImportPlan& plan, const ImportRules& rules) {
-    if (plan.keys.empty()) return;
-    const std::string& first = plan.keys.begin()->first;
-    const std::string common(first.begin(),
-                             std::ranges::mismatch(first, plan.keys.rbegin()->first).in1);
-    const std::string prefix = common.substr(0, common.rfind('/') + 1);
-    const auto compare_page = [&](const nlohmann::json& items) {
-        for (const auto& item : items) compare_with_existing(plan, rules, item);
-    };
-    fail_if(fetch_pages(context.client(),
-                        "/v1/config?values=base64&prefix=" + percent_encode(prefix), "items",
-                        compare_page));
+    std::vector<std::string> names;
+    names.reserve(plan.keys.size());
+    for (const auto& entry : plan.keys) names.push_back(entry.first);
+    read_existing_keys(context.client(), names,
+                       [&](JsonView item) { compare_with_existing(plan, rules, item); });
 }
 
 }  // namespace gavel::cli

@@ -69,11 +69,10 @@ SourceKeys read_export(const std::string& path, const std::string& command,
     });
     if (format != binary_formats.end())
         throw CommandFailure(subject + std::string(format->description) + hint);
-    text = explained("", hint, [&] { return decode_saved_json(text, path); });
-    if (text.find_first_not_of(" \t\r\n") == std::string::npos)
-        throw CommandFailure(subject + "the input is empty" + hint);
-    return explained(subject, hint,
-                     [&] { return keys_in(nlohmann::json::parse(text, nullptr, false)); });
+    const auto document =
+        explained("", hint, [&] { return parse_saved_json(std::move(text), path); });
+    if (!document) throw CommandFailure(subject + "the input is empty" + hint);
+    return explained(subject, hint, [&] { return keys_in(*document); });
 }
 
 // Returns null if the entry lacks the field.
@@ -100,7 +99,7 @@ std::string decode_field(const nlohmann::json* field, const std::string& owner,
     const std::string subject = owner + "field \"" + name + "\" ";
     if (!field->is_string())
         throw CommandFailure(subject + "must be a base64 string, but its type is " +
-                             field->type_name());
+                             (field->is_binary() ? "number" : field->type_name()));
     const auto& text = field->get_ref<const std::string&>();
     if (auto bytes = decode_base64(text)) return *std::move(bytes);
     if (text.find_first_of("\r\n") != std::string::npos)
@@ -123,7 +122,7 @@ SourceKey read_consul_entry(const nlohmann::json& entry, std::size_t index) {
     const auto* flags = entry_field(entry, {"flags", "Flags"});
     if (flags != nullptr && !flags->is_number_unsigned()) {
         const std::string found =
-            flags->is_primitive() ? flags->dump() : std::string("an ") + flags->type_name();
+            flags->is_primitive() ? write_json(*flags) : std::string("an ") + flags->type_name();
         throw CommandFailure(key_label(name) + "field \"flags\" must be an unsigned integer, not " +
                              shorten(found, shown_name_columns));
     }
@@ -419,7 +418,7 @@ Source read_consul_agent(const std::string& url, const std::string& prefix) {
         throw CommandFailure(subject + "status " + std::to_string(listed.status) + ": " +
                              shorten(printable(trimmed(listed.body)), 200));
     }
-    const auto document = nlohmann::json::parse(has_no_keys ? "[]" : listed.body, nullptr, false);
+    const auto document = parse_json(has_no_keys ? std::string_view("[]") : listed.body);
     Source source{explained(subject, "", [&] { return read_consul_entries(document); })};
     if (!token_reads_all_keys(self) ||
         listed.header("x-consul-results-filtered-by-acls") == "true") {

@@ -4,10 +4,12 @@
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <utility>
+#include <vector>
 
 #include "base/hex.h"
 #include "cli/arguments/command.h"
 #include "cli/client/api_call.h"
+#include "cli/client/list_reader.h"
 #include "cli/common/json.h"
 #include "cli/output/holders.h"
 
@@ -99,12 +101,14 @@ void await_session_handover(const Context& context, const std::string& session) 
 }
 
 void await_revoked_sessions(const Context& context, std::uint64_t asked_at) {
-    const auto sessions = fetch_all(context.client(), "/v1/sessions?", "sessions");
-    if (!sessions) fail_to_wait(sessions.error());
-    for (const auto& session : *sessions) {
-        if (number_in(object_in(session, "asked_to_let_go"), "revision") != asked_at) continue;
-        await_session_handover(context, text_of(session, "id"));
-    }
+    std::vector<std::string> asked;
+    const auto listed =
+        read_list(context.client(), {"/v1/sessions?", "sessions"}, [&](JsonView session) {
+            if (session["asked_to_let_go"]["revision"].number() == asked_at)
+                asked.push_back(session["id"].text());
+        });
+    if (!listed) fail_to_wait(listed.error());
+    for (const std::string& session : asked) await_session_handover(context, session);
 }
 
 BreakDetector::BreakDetector(std::string lock, std::string session, std::uint64_t token)

@@ -30,11 +30,11 @@ constexpr milliseconds first_wait_pause{50};
 constexpr milliseconds longest_wait_pause{1000};
 
 std::string held_sentence(const LockWait& wait, const Failure& failure) {
-    const auto problem = parse_json(failure.body);
+    const JsonDocument problem(failure.body);
     std::string sentence = "waiting for " + wait.lock;
-    for (const auto& holder : texts_in(problem, "holders", session_label))
-        sentence += ", held by " + holder;
-    const std::uint64_t count = number_in(problem, "holder_count");
+    for (const JsonView holder : problem.root()["holders"].elements())
+        sentence += ", held by " + session_label(holder);
+    const std::uint64_t count = problem.root()["holder_count"].number();
     if (count > 1) sentence += " and " + std::to_string(count - 1) + " more";
     return sentence;
 }

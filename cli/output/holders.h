@@ -3,13 +3,15 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
+#include "cli/common/json_view.h"
+
 namespace gavel::cli {
 
 // "s12 (web-1)": of one who holds a lock or waits for it.
-std::string session_label(const nlohmann::json& claim);
+std::string session_label(JsonView claim);
 
 // Who holds a lock, in a cell of a table: the first of them, and how many more there are.
-std::string holder_labels(const nlohmann::json& lock);
+std::string holder_labels(JsonView lock);
 
 // The same for a message, with what is told of them: "s12 (web-1) since 2026-01-31T12:00:00.000Z
 // (41.2s)". `told` is a lock, or the problem of a request that did not get it; empty when it names

@@ -1,45 +1,23 @@
 #pragma once
 
-#include <cstddef>
+#include <cstdint>
 #include <functional>
-#include <iosfwd>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "cli/client/list_reader.h"
 #include "cli/common/json.h"
+#include "cli/common/json_view.h"
 #include "cli/context.h"
+#include "cli/output/table.h"
 
 namespace gavel::cli {
 
-struct Cell {
-    Cell(std::string shown = {}, Tone its_tone = Tone::plain)
-        : text(std::move(shown)), tone(its_tone) {}
-    Cell(const char* shown) : text(shown) {}
-
-    std::string text;
-    Tone tone = Tone::plain;
-};
-
-// Rows under headings, columns as wide as they need to be, two spaces between them.
-class Table {
-public:
-    explicit Table(const std::vector<std::string>& headings);
-    void add(std::vector<Cell> cells);
-    void remove_column_if_empty(std::size_t column);
-    // Columns beyond the width go into further tables, each with the first column again. 0: any
-    // width will do.
-    void print(std::ostream& out, bool color, std::size_t width_max = 0) const;
-    void print(const Context& context) const { print(context.out, context.color, context.columns); }
-
-private:
-    std::vector<std::vector<Cell>> rows_;
-};
-
 struct Column {
     std::string heading;
-    std::function<Cell(const nlohmann::json&)> cell;
+    // For a short list, the function may take the item as a tree instead.
+    std::function<Cell(JsonView)> cell;
     std::function<Tone(const std::string&)> tone{};  // If set, it overrides the cell's tone.
     bool is_optional = false;  // A list omits the column if all its cells are empty.
 };
@@ -63,29 +41,24 @@ void print_list(const Context& context, const nlohmann::json& items,
 class ListPrinter {
 public:
     ListPrinter(const Context& context, std::vector<Column> columns, std::string name);
-    void add(const nlohmann::json& items);
+    void add(JsonView item);
     void finish();
 
 private:
     const Context& context_;
     std::vector<Column> columns_;
     std::string name_;
-    Table table_{std::vector<std::string>()};
-    std::vector<std::string> lines_{};
-    std::vector<std::string> elements_{};  // Of the array, by page.
+    Table table_;
+    std::vector<Cell> cells_{};
+    // In the other formats, this is the output so far. One string would be copied as it grows.
+    std::vector<std::string> blocks_{};
 };
+
+// Reads all pages of a list and prints it, or ends the command. Returns the number of items.
+std::uint64_t print_pages(const Context& context, const ListRequest& list,
+                          std::vector<Column> columns, std::string name);
 
 // One document, indented for json and on one line for jsonl.
 void print_json(const Context& context, const nlohmann::json& document);
-
-// How much is shown of a config value: in a table it stands beside other columns.
-constexpr std::size_t value_columns_in_table = 40;
-constexpr std::size_t value_columns_in_line = 60;
-
-// A config value as text. Null is one, too.
-std::string value_text(const nlohmann::json& item);
-
-// ... and for one cell of a table.
-std::string value_cell(const nlohmann::json& item, std::size_t columns);
 
 }  // namespace gavel::cli

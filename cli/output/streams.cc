@@ -160,8 +160,9 @@ int TerminalFilter::sync() { return terminal_->pubsync(); }
 std::ostream& operator<<(std::ostream& stream, Verbatim verbatim) {
     const std::ostream::sentry is_ready(stream);
     std::streambuf* const buffer = TerminalFilter::unfiltered(stream);
-    std::string text(verbatim.text);
-    if (buffer != stream.rdbuf()) text = escape_bidi_controls(std::move(text));
+    const bool is_filtered = buffer != stream.rdbuf();
+    const std::string escaped = is_filtered ? escape_bidi_controls(std::string(verbatim.text)) : "";
+    const std::string_view text = is_filtered ? escaped : verbatim.text;
     if (is_ready && buffer->sputn(text.data(), std::ssize(text)) != std::ssize(text))
         stream.setstate(std::ios::badbit);
     return stream;
@@ -183,6 +184,7 @@ std::size_t OutputBuffer::write_within(std::string_view text, milliseconds timeo
 
 std::streamsize OutputBuffer::xsputn(const char* text, std::streamsize count) {
     const std::string_view added(text, static_cast<std::size_t>(count));
+    if (added.size() >= unwritten_bytes_max) return sync() == 0 && write_all(added) ? count : 0;
     unwritten_ += added;
     const bool is_due =
         unwritten_.size() >= unwritten_bytes_max || (is_terminal_ && added.contains('\n'));

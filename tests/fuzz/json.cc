@@ -11,6 +11,7 @@
 #include "api/json/pattern.h"
 #include "base/utf8.h"
 #include "cli/common/json.h"
+#include "cli/common/json_view.h"
 #include "cli/files/files.h"
 #include "tests/fuzz/target.h"
 
@@ -45,14 +46,19 @@ void compare_readers(std::string_view text) {
     }
     const json shown = cli::parse_json(text);
     demand(shown.is_discarded() == cli::find_json_error(text).has_value(), "an error has a place");
+    if (!shown.is_discarded() && is_shallow && !text.starts_with(utf8_byte_order_mark))
+        demand(is_json, "the command line reads only JSON");
     if (!is_json) return;
     demand(!shown.is_discarded(), "the command line reads what a member takes");
     demand(cli::parse_json(cli::write_json(shown)) == shown, "what is shown is what was read");
     const std::string event = R"({"key":"\"value\":","value":)" + std::string(text) + R"(,"z":[]})";
-    demand(
-        cli::parse_json(cli::write_json(cli::parse_json_preserving(event, "value"))).at("value") ==
-            shown,
-        "a value that is kept as its text is that value");
+    const cli::JsonDocument document(event);
+    const cli::JsonView value = document.root()["value"];
+    demand(cli::parse_json(value.compact()) == shown,
+           "a value that is kept as its text is that value");
+    std::string written;
+    value.write(written, {.indent = 2});
+    demand(written == cli::write_json(shown, 2), "a view is written as its tree is");
     if (api::numbers_are_readable(text)) demand(json::accept(text), "the library reads our JSON");
 }
 

@@ -48,5 +48,6 @@ def test_a_tree_of_long_names_that_is_too_large_for_one_revision_is_removed_in_b
     with ConsulCluster(run) as cluster:
         names = {f'tree/{number:04}'.ljust(2_048, 'x'): 0 for number in range(2_100)}
         cluster.gavel('import consul - --allow-partial', typed=export_of(names))
-        assert 'in batches' in cluster.gavel('rm -r tree')
+        assert 'too-much-at-once' in cluster.gavel('rm -r tree --atomic', 120)
+        assert 'removed 2100 keys' in cluster.gavel('rm -r tree')
         assert cluster.gavel('ls -o value') == ''

@@ -60,7 +60,7 @@ def test_a_quota_or_a_schema_with_a_wildcard_is_refused(cluster: AccessCluster) 
         assert refusal(cluster, 'PUT', f'/v1/schemas/app/*{query}', {'type': 'integer'}) == (400, 'bad-name')
 
 
-def test_a_dry_run_of_a_removal_in_batches_needs_the_list_as_the_real_run_does(
+def test_a_dry_run_of_a_removal_in_batches_gives_the_verdict_of_the_real_run(
         cluster: AccessCluster) -> None:
     for batch in range(17):  # Each of these names counts as five keys.
         puts = [{'put': {'key': f'big/{batch}/{each:0>1900}', 'value': 'v'}} for each in range(128)]
@@ -70,7 +70,9 @@ def test_a_dry_run_of_a_removal_in_batches_needs_the_list_as_the_real_run_does(
     (cluster.folder / 'token').write_text(writer.token)
 
     for mode in '--dry-run', '':
-        assert 'forbidden' in cluster.gavel(f'--token-file token rm -r big/ {mode}', 125), mode
+        line = f'--token-file token rm -r big/ {mode}'
+        assert 'too-much-at-once' in cluster.gavel(f'{line} --atomic', 125), mode
+        assert '2176 keys' in cluster.gavel(line), mode
 
 
 def test_only_an_explicit_option_selects_the_whole_cluster(cluster: AccessCluster) -> None:

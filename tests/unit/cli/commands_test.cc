@@ -288,26 +288,11 @@ TEST(Rm, RemovesAllBelowAKey) {
     EXPECT_EQ(server.requests()[0].target, "/v1/config/a?recursive=true");
 }
 
-TEST(Rm, TakesATreeInPiecesThatIsTooLargeToGoAtOnce) {
-    int refused = 0;
-    FakeServer server([&](const FakeRequest& request) {
-        if (request.method == "GET") {
-            auto items = nlohmann::json::array();
-            for (int i = 0; i < 200; ++i) items.push_back({{"key", "a/" + std::to_string(i)}});
-            return FakeReply{.body = nlohmann::json{{"items", items}}.dump()};
-        }
-        if (request.method == "POST") {
-            auto results = nlohmann::json::array();
-            const auto body = nlohmann::json::parse(request.body);
-            for (const auto& each : body["then"]) {
-                const auto key = each["delete"]["key"];
-                // One went in between.
-                results.push_back({{"delete", {{"key", key}, {"deleted", key == "a/7" ? 0 : 1}}}});
-            }
-            return FakeReply{.body = nlohmann::json{{"results", results}}.dump()};
-        }
-        if (++refused <= 2) return test::problem(409, "too-much-at-once");
-        return FakeReply{.body = R"({"key":"a","revision":30,"deleted":10000})"};
+TEST(Rm, LeavesALargeTreeToTheMemberAndRepeatsWithTheSameKeyAndLock) {
+    int attempts = 0;
+    FakeServer server([&](const FakeRequest&) {
+        if (++attempts == 1) return FakeReply{.hang_up = true};
+        return FakeReply{.body = R"({"key":"a","revision":30,"deleted":10398})"};
     });
 
     const auto ran =
@@ -315,32 +300,38 @@ TEST(Rm, TakesATreeInPiecesThatIsTooLargeToGoAtOnce) {
 
     EXPECT_EQ(ran.code, exit_success) << ran.err;
     EXPECT_EQ(ran.out, "removed 10398 keys of a: revision 30\n");
-    EXPECT_EQ(ran.err,
-              "gavel: too many keys to remove in one revision; removing them in batches\n");
-    const auto pieces = server.requests("POST /v1/transactions");
-    ASSERT_EQ(pieces.size(), 4U);
-    for (const auto& piece : pieces) {
-        EXPECT_EQ(piece.headers.at("gavel-lock"), "deploy;token=9") << "each of them rests on it";
-        EXPECT_LE(nlohmann::json::parse(piece.body)["then"].size(), 128U);
+    const auto requests = server.requests();
+    ASSERT_EQ(requests.size(), 2U);
+    for (const auto& request : requests) {
+        EXPECT_EQ(request.headers.at("gavel-lock"), "deploy;token=9");
+        EXPECT_EQ(request.headers.at("idempotency-key"), requests[0].headers.at("idempotency-key"));
     }
-    EXPECT_EQ(server.requests("GET ")[0].target, "/v1/config?prefix=a/&keys_only=true&limit=1000");
 }
 
-TEST(Rm, SaysHowMuchIsGoneWhenAPieceIsRefused) {
-    int pieces = 0;
-    FakeServer server([&](const FakeRequest& request) {
-        if (request.method == "DELETE") return test::problem(409, "too-much-at-once");
-        if (request.method == "GET" && pieces > 0) return FakeReply{.body = R"({"items":[]})"};
-        if (request.method == "GET") return FakeReply{.body = R"({"items":[{"key":"a/b"}]})"};
-        ++pieces;
-        return FakeReply{.body = R"({"results":[{"delete":{"key":"a/b","deleted":1}}]})"};
+TEST(Rm, SaysThatKeysMayBeGoneWhenALaterAttemptIsRefused) {
+    int attempts = 0;
+    FakeServer server([&](const FakeRequest&) {
+        return ++attempts == 1 ? problem(504, "outcome-unknown", {}, true)
+                               : problem(403, "forbidden");
     });
 
-    const auto ran = run({"rm", "-r", "a"}, {server.endpoint()});
+    const auto ran = run({"--exit-codes", "distinct", "rm", "-r", "a"}, {server.endpoint()});
 
-    EXPECT_EQ(ran.code, exit_error);
-    EXPECT_THAT(ran.err,
-                HasSubstr("removed 1 key of a before this error:\ngavel: too-much-at-once"));
+    EXPECT_EQ(ran.code, exit_in_doubt);
+    EXPECT_THAT(ran.err, HasSubstr("may have been removed before this error:\ngavel: forbidden"));
+}
+
+TEST(Rm, ReportsThatATreeIsTooLargeForOneRevision) {
+    FakeServer server([](const FakeRequest&) { return problem(409, "too-much-at-once"); });
+
+    for (const char* flag : {"--atomic", "--dry-run"}) {
+        const auto ran = run({"rm", "-r", "a", flag}, {server.endpoint()});
+        EXPECT_EQ(ran.code, exit_error);
+        EXPECT_THAT(ran.err, StartsWith("gavel: too-much-at-once"));
+    }
+    ASSERT_EQ(server.requests().size(), 2U);
+    EXPECT_EQ(server.requests()[0].target, "/v1/config/a?recursive=true&atomic=true");
+    EXPECT_EQ(run({"rm", "a", "--atomic"}).code, exit_usage);
 }
 
 TEST(Txn, SendsTheFileAndShowsWhatWasDone) {

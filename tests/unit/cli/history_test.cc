@@ -32,7 +32,7 @@ TEST(History, IsATableOfChanges) {
               "REVISION  CHANGE  VERSION  TIME  AUTHOR  REASON  VALUE\n"
               "9         delete  2        T2    ann     tidy\n"
               "7         put     2        T1                    x\n");
-    EXPECT_EQ(server.requests()[0].target, "/v1/history?key=a%20b&limit=500");
+    EXPECT_EQ(server.requests()[0].target, "/v1/history?key=a%20b&limit=1000");
     EXPECT_EQ(run({"-o", "value", "history", "a", "--limit", "2"}, {server.endpoint()}).out,
               "9\n7\n");
     EXPECT_EQ(server.requests()[1].target, "/v1/history?key=a&limit=2");
@@ -189,7 +189,7 @@ TEST(Past, IsAskedForByRevision) {
     run({"get", "a", "--revision", "7"}, {server.endpoint()});
     run({"ls", "a/", "--revision", "7"}, {server.endpoint()});
     EXPECT_EQ(server.requests()[0].target, "/v1/config/a?revision=7");
-    EXPECT_EQ(server.requests()[1].target, "/v1/config?prefix=a/&revision=7&limit=500");
+    EXPECT_EQ(server.requests()[1].target, "/v1/config?prefix=a/&revision=7&limit=1000");
 }
 
 TEST(TextDiff, ShowsWhatChangedWithThreeLinesAround) {
