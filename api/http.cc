@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "api/text.h"
 #include "base/str_append.h"
 
 namespace gavel::api {
@@ -20,6 +21,15 @@ std::string_view to_string(Method method) { return method_names[static_cast<std:
 Method parse_method(std::string_view name) {
     return static_cast<Method>(std::find(method_names.begin(), method_names.end() - 1, name) -
                                method_names.begin());
+}
+
+bool Request::prefers(std::string_view preference) const {
+    const auto* listed = header("prefer");
+    if (listed == nullptr) return false;
+    for (std::string_view rest = *listed; !rest.empty();) {
+        if (is_in_any_case(trimmed(take_part(rest, ',')), preference)) return true;
+    }
+    return false;
 }
 
 std::string_view Request::path() const {

@@ -41,6 +41,7 @@ struct Request {
         }
         return nullptr;
     }
+    bool prefers(std::string_view preference) const;  // RFC 7240; give it in lower case.
     std::string_view path() const;
     std::string_view query() const;
 };

@@ -652,7 +652,8 @@ paths:
       description: >-
         All pages are read at the revision of the first page. If that revision is no longer in the key
         history, the next page fails with 410 `compacted`. A page at an earlier revision may have fewer keys
-        than `limit`, or none, and still be followed by another page.
+        than `limit`, or none, and still be followed by another page. With the header `Prefer: return=minimal`
+        and without `delimiter`, an item has only `key`, `value`, `encoding`, `content_type`, `revision` and `version`.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
@@ -5362,7 +5363,7 @@ components:
         limit: {type: string}
         retained_ms: {description: 'With `idempotency-key-expired`: the write was not executed in this many milliseconds before the rejection.', type: integer}
         most: {description: 'With `too-much-at-once`: the maximum allowed.', type: integer}
-        deleted: {description: 'With `outcome-unknown`: a recursive delete removed at least this many keys before it stopped.', type: integer}
+        deleted: {description: 'A recursive delete removed at least this many keys before it stopped.', type: integer}
         quota:
           description: With `quota-exceeded`.
           type: object

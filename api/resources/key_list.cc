@@ -130,6 +130,13 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
     return listed;
 }
 
+// These are the fields that the libraries use. They take half the time to write and to parse.
+void write_minimal_item(JsonWriter& json, const KeyValue& value, Values values) {
+    write_value(json.open('{').text("key", value.key), value, values);
+    json.text("content_type", value.content_type).number("revision", value.modified);
+    json.number("version", value.version).close('}');
+}
+
 Response render(Call& call, const Listed& listed) {
     if (listed.denied && call.parameters.find("cursor") != nullptr) {
         return problem_response(call, compacted({}, listed.history_floor));
@@ -143,10 +150,12 @@ Response render(Call& call, const Listed& listed) {
     JsonWriter json;
     json.reserve(std::min(listed.bytes(), page_bytes_max) * 3 / 2);  // This allows for base64.
     json.open('{').number("revision", listed.revision).key("items").open('[');
+    const auto write =
+        call.request.prefers("return=minimal") ? write_minimal_item : write_listed_item;
+    const Values values = values_for(call.parameters, listed.keys_only);
     std::size_t count = 0;
-    for (; count < keys.size() && json.size() < page_bytes_max; ++count) {
-        write_listed_item(json, *keys[count], values_for(call.parameters, listed.keys_only));
-    }
+    for (; count < keys.size() && json.size() < page_bytes_max; ++count)
+        write(json, *keys[count], values);
     std::string next;
     if (count < keys.size()) {
         next = place_at(listed.revision, keys[count - 1]->key);

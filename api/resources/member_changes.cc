@@ -332,21 +332,12 @@ void carry_out(const CallPtr& call, const core::Status& status, const core::Memb
     execute(call, signed_by(*call, plan.command), finish);
 }
 
-bool prefers_registered_role(const Call& call) {
-    const auto* preferred = call.request.header("prefer");
-    for (std::string_view rest = preferred != nullptr ? std::string_view(*preferred) : "";
-         !rest.empty();) {
-        if (lower(trimmed(take_part(rest, ','))) == "registered-role") return true;
-    }
-    return false;
-}
-
 // A newcomer that was told no role asks for no vote. One that its registration promises stays.
 core::MemberWish with_registered_role(const Call& call, const core::Status& status,
                                       core::MemberWish wish) {
     auto* add = std::get_if<statemachine::AddMember>(&wish);
     if (add == nullptr || add->incarnation == 0 || status.epochs.empty() ||
-        !prefers_registered_role(call))
+        !call.request.prefers("registered-role"))
         return wish;
     const auto& members = status.epochs.back().members;
     if (std::ranges::find(members, add->name, &statemachine::Member::name) != members.end())

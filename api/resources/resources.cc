@@ -41,14 +41,16 @@ bool needs_mark(std::string_view name) {
            name.ends_with(name_mark);
 }
 
-// Other errors promise that nothing was done, so one that stops a delete midway is replaced.
-Problem partly_done(const Call& call, const Problem& cause) {
+// An error that stops a delete midway must not promise that nothing was done, as a 503 does.
+Problem partly_done(const Call& call, Problem problem) {
     const std::string count = std::to_string(call.deleted_so_far);
-    Problem problem{ProblemCode::outcome_unknown,
-                    "the delete stopped with " + std::string(cause.code.slug) + " after " + count +
-                        " keys; repeat the request to delete the rest",
-                    ",\"deleted\":" + count};
-    problem.safe_to_repeat = call.request.header("idempotency-key") != nullptr;
+    const std::string cause(problem.code.slug);
+    if (problem.code.status >= 500) {
+        problem = {ProblemCode::outcome_unknown};
+        problem.safe_to_repeat = call.request.header("idempotency-key") != nullptr;
+    }
+    problem.detail = "the delete removed " + count + " keys, and then stopped with " + cause;
+    problem.members += ",\"deleted\":" + count;
     return problem;
 }
 
@@ -120,8 +122,9 @@ void answer_write_in_turn(const CallPtr& call, std::size_t bytes, std::function<
                           std::chrono::steady_clock::time_point late) {
     if (bytes <= Budget::small_bytes) return call->respond(make());
     call->services.mailbox.in_turn(bytes, [call, bytes, late, make = std::move(make)] {
-        if (call->is_gone()) return;
-        if (call->services.answers.has_room_for(bytes)) return call->respond(make());
+        // The response is what writes the audit record, even if the client has disconnected.
+        if (call->is_gone() || call->services.answers.has_room_for(bytes))
+            return call->respond(make());
         if (std::chrono::steady_clock::now() >= late) {
             const bool has_key = call->request.header("idempotency-key") != nullptr;
             return respond(

@@ -85,48 +85,62 @@ void StreamConnection::on_part_answered(const Call& part, std::size_t index,
     closing_ = closing_ || shows_lost_leader(response);
 
     // The responses that the core has delivered together leave in one write.
-    std::string& unsent = batch_->unsent;
-    if (unsent.empty()) boost::asio::post(worker_->context(), [me = self()] { me->flush_batch(); });
+    auto& unsent = batch_->unsent;
+    if (unsent.empty()) {
+        boost::asio::post(worker_->context(), [me = self()] { me->flush_batch(); });
+        unsent.emplace_back();
+    }
     CommonFields fields = common(part, response, false);
     fields.part = index;
     fields.keep_alive = true;
     fields.http_1_0 = fields.depends_on_origin = false;
     fields.origin = {};
-    append_head(unsent, response, fields);
-    if (response.status != 304 && response.status != 204) unsent += response.content();
-    batch_->share = services.answers.take(unsent.size());
+    Response& text = unsent.back();
+    append_head(text.body, response, fields);
+    if (response.shared_body.size() > Budget::small_bytes) {
+        unsent.push_back({.shared_body = response.shared_body, .share = response.share});
+        unsent.emplace_back();
+    } else if (response.status != 304 && response.status != 204) {
+        text.body += response.content();
+    }
+    text.share = services.answers.take(text.body.size());
     --batch_->unanswered;
 }
 
 void StreamConnection::flush_batch() {
     if (is_gone() || batch_ == nullptr || batch_->unsent.empty() || progress_.is_writing()) return;
     if (!stream_.is_still_trusted()) return close();
-    Response response{.fields = "Content-Type: application/http\r\n",
-                      .body = std::exchange(batch_->unsent, {})};
-    batch_->share.reset();
-    const bool is_last = batch_->unanswered == 0;
+    Response piece = std::move(batch_->unsent.front());
+    batch_->unsent.pop_front();
+    const bool is_value = !piece.shared_body.empty();
+    const bool was_chunk_open = std::exchange(batch_->is_chunk_open, is_value);
+    const bool is_last = batch_->unanswered == 0 && batch_->unsent.empty();
+    if (phase_ == Phase::handling) piece.add("Content-Type", "application/http");
     if (is_last) {
         batch_.reset();
-        if (phase_ == Phase::handling) return respond(std::move(response));
+        if (phase_ == Phase::handling) return respond(std::move(piece));
         let_go_of_body();
     }
 
     // HTTP/1.0 has no chunks, so there the end of the connection ends the response.
     const bool is_chunked = !request.http_1_0;
     if (phase_ == Phase::handling) {
-        response.add("X-Accel-Buffering", "no");
-        if (is_chunked) response.add("Transfer-Encoding", "chunked");
-        response.streamed = true;
-        response.close = !is_chunked;
-        start_writing(response);
+        piece.add("X-Accel-Buffering", "no");
+        if (is_chunked) piece.add("Transfer-Encoding", "chunked");
+        piece.streamed = true;
+        piece.close = !is_chunked;
+        start_writing(piece);
     } else {
         output_.begin_head();
     }
     if (is_chunked) {
-        output_.append_to_head(std::format("{:x}\r\n", response.body.size()));
-        response.body += is_last ? "\r\n0\r\n\r\n" : "\r\n";
+        const std::size_t size = piece.content().size();
+        if (was_chunk_open) output_.append_to_head("\r\n");
+        if (size > 0) output_.append_to_head(std::format("{:x}\r\n", size));
+        if (size > 0 && !is_value) piece.body += "\r\n";
+        if (is_last) piece.body += "0\r\n\r\n";
     }
-    output_.take_body(response, services.answers);
+    output_.take_body(piece, services.answers);
     write();
 }
 

@@ -482,6 +482,12 @@ void watch(const CallPtr& call) {
         if (call->services.hub.stopped()) return stopping(call, asked);
         asked.place = take_slot_or_respond(call);
         if (asked.place == nullptr) return;
+        Budget& filters = call->services.hub.filter_budget();
+        const std::size_t bytes =
+            call->request.body.size() + asked.filter.names() * sizeof(std::string);
+        if (!filters.has_room_for(bytes)) return respond(call, too_many_names());
+        if (auto share = filters.take(bytes))
+            asked.place = std::make_shared<std::pair<RequestSlot, RequestSlot>>(asked.place, share);
     }
     if (asked.wait) OnceWatcher::announce(*call);
     asked.attention = call->services.hub.attend();

@@ -75,6 +75,8 @@ public:
     static constexpr std::size_t names_max = 512U << 10U;
     static constexpr std::size_t few_names = 8;
     bool has_room_for(const core::WatchFilter& tidy) const;
+    // Each stream has a few copies of its filter. This bounds those that are too long for a URL.
+    Budget& filter_budget() { return filter_budget_; }
     void add(core::WatchFilter filter, std::shared_ptr<Watcher> watcher, Attention attention);
     // Does nothing when it is not there (any more).
     void remove(const Watcher* watcher);
@@ -134,6 +136,7 @@ private:
     std::map<statemachine::TokenId, std::set<const Watcher*>> by_token_{};
     std::set<statemachine::TokenId> new_tokens_{};  // These are in by_token_, but not in access_.
     std::size_t names_ = 0;                         // Of all groups.
+    Budget filter_budget_{16U << 20U};
     std::uint64_t aged_bytes_ = 0;
     std::chrono::steady_clock::time_point told_of_age_at_{};
     Places attention_{std::numeric_limits<std::size_t>::max()};

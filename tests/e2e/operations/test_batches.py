@@ -64,6 +64,12 @@ def test_each_part_has_its_own_result_and_none_waits_for_another(run):
         assert [part.status for part in parts] == [200, 200, 404, 400, 400, 400, 400, 400]
         assert (parts[0].body, parts[1].body) == (b'7', large)
 
+        before = member.metric('process_resident_memory_bytes')
+        response = send(connection, *[request('GET', 'config/large')] * 256)
+        assert next_part(response).body == large
+        assert member.metric('process_resident_memory_bytes') - before < 128 * len(large)
+        assert all(next_part(response).body == large for _ in range(255)) and response.read() == b''
+
         # The first part is answered only after the write that follows the second part's response.
         revision = member.ask('PUT', '/v1/config/late', b'old').json()['revision']
         sock = connection.sock

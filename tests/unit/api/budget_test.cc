@@ -123,5 +123,18 @@ TEST(SlicedTaskQueue, LetsTheThreadServeOthersBetweenTasks) {
     EXPECT_EQ(order, "cCrCr");
 }
 
+TEST(LargeAnswers, OfAWriteAreMadeForTheAuditEvenIfTheClientHasGone) {
+    testing::Desk desk;
+    desk.gateway.put("large", std::string(100'000, 'v'));
+    const auto call =
+        desk.send(Method::post, "/v1/transactions",
+                  R"({"then":[{"put":{"key":"k","value":1}},{"get":{"key":"large"}}]})");
+    call->gone = true;
+
+    desk.take_mail();
+
+    EXPECT_EQ(call->status(), 200U);
+}
+
 }  // namespace
 }  // namespace gavel::api

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "api/router.h"
 #include "tests/unit/api/desk.h"
 
 namespace gavel::api {
@@ -178,6 +179,33 @@ TEST(KeyResource, ReportsADeleteThatFailedMidwayAsInDoubtAndARetryFinishesIt) {
     EXPECT_EQ(call->code(), "outcome-unknown");
     EXPECT_EQ(call->json()["deleted"], 1);
     EXPECT_EQ(desk.remove(target, key)->json()["deleted"], 9);
+}
+
+TEST(KeyResource, SaysHowManyKeysADeleteRemovedBeforeItLostItsLock) {
+    Desk desk({}, {.deleted_at_once = 3});
+    desk.gateway.raise_level();
+    for (int i = 0; i < 10; ++i) desk.gateway.put("a/" + std::to_string(i), "1");
+    const std::string token = desk.put("/v1/locks/l?ttl=1m")->json()["token"].dump();
+
+    const auto call = desk.send(Method::remove, "/v1/config/a/?recursive=true", "",
+                                {{"gavel-lock", "l;token=" + token}});
+    desk.remove("/v1/locks/l?token=" + token);
+
+    EXPECT_EQ(call->code(), "stale-token");
+    EXPECT_EQ(call->json()["deleted"], 1);
+}
+
+TEST(KeyResource, IsListedWithFewerFieldsOnRequest) {
+    Desk desk;
+    desk.gateway.put("a", "1");
+    const Desk::Headers minimal{{"prefer", "wait=1, Return=minimal"}};
+
+    const auto call = desk.send(Method::get, "/v1/config", "", minimal);
+    call->route = routes().size();  // The schema describes only the default fields.
+    desk.take_mail();
+
+    EXPECT_EQ(call->json()["items"], json::parse(R"([{"key":"a","value":"1",
+        "content_type":"text/plain","revision":1,"version":1}])"));
 }
 
 TEST(KeyResource, IsEphemeralWhenASessionIsNamed) {

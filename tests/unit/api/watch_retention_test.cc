@@ -137,6 +137,19 @@ TEST(WatchStream, ThatIsStillCatchingUpIsConfirmedOnlyAfterItsLastChange) {
     EXPECT_LT(stream->stream.find(R"("revision":40,"key")"), stream->stream.find("confirmed_ms"));
 }
 
+TEST(WatchStream, WithALongFilterIsRefusedWhileSuchFiltersTakeTooMuchMemory) {
+    Desk desk;
+    nlohmann::json filter;
+    for (int i = 0; i < 100; ++i)
+        filter["keys"].push_back(std::to_string(i) + std::string(400, 'k'));
+    const auto stream = desk.post("/v1/watch", filter.dump());
+    EXPECT_GT(desk.hub.filter_budget().held(), 40'000U);
+    const auto others = desk.hub.filter_budget().take(64U << 20U);
+
+    EXPECT_EQ(desk.post("/v1/watch", filter.dump())->code(), "overloaded");
+    EXPECT_EQ(desk.post("/v1/watch", R"({"keys":["k"]})")->status(), 200U);
+}
+
 TEST(WatchStream, TakesMoreNamesInABodyThanInAQuery) {
     Desk desk;
     nlohmann::json filter{{"keys", {"k"}}};
