@@ -1,21 +1,12 @@
 #include "statemachine/containers/tally.h"
 
+#include <algorithm>
 #include <iterator>
-#include <optional>
 
 #include "base/invariant.h"
 
 namespace gavel::statemachine {
 namespace {
-
-// The smallest text that is larger than every one with the prefix. None: there is no such text.
-std::optional<std::string> end_of(std::string_view prefix) {
-    std::string end(prefix);
-    while (!end.empty() && static_cast<unsigned char>(end.back()) == 0xFF) end.pop_back();
-    if (end.empty()) return std::nullopt;
-    end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
-    return end;
-}
 
 void add_to(Use& use, const Use& more) {
     use.keys += more.keys;
@@ -89,23 +80,25 @@ bool Tally::join(Blocks::iterator block, Blocks::iterator next) {
     return true;
 }
 
-Use Tally::below(std::string_view name) const {
-    const auto last = std::prev(blocks_.upper_bound(name));
-    Use use;
-    for (auto block = blocks_.begin(); block != last; ++block) add_to(use, block->second);
-    walk_(last->first, [&](std::string_view at, std::uint64_t bytes) {
-        if (at >= name) return false;
-        add_to(use, {1, bytes});
-        return true;
-    });
-    return use;
-}
-
+// Only the first and the last block can have other names, too, so only their names are visited.
 Use Tally::with_prefix(std::string_view prefix) const {
-    const auto end = end_of(prefix);
-    Use use = end ? below(*end) : all_;
-    take_from(use, below(prefix));
-    return use;
+    if (prefix.empty()) return all_;
+    Use use;
+    for (auto block = std::prev(blocks_.upper_bound(prefix));; ++block) {
+        const auto next = std::next(block);
+        const bool is_last = next == blocks_.end() || !next->first.starts_with(prefix);
+        if (!is_last && block->first >= prefix) {
+            add_to(use, block->second);
+            continue;
+        }
+        walk_(std::max<std::string_view>(prefix, block->first),
+              [&](std::string_view name, std::uint64_t bytes) {
+                  if (is_last ? !name.starts_with(prefix) : name >= next->first) return false;
+                  add_to(use, {1, bytes});
+                  return true;
+              });
+        if (is_last) return use;
+    }
 }
 
 void Tally::check_invariants() const {

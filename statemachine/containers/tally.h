@@ -48,7 +48,6 @@ private:
     Blocks::iterator block_of(std::string_view name);
     void split(Blocks::iterator block);
     bool join(Blocks::iterator block, Blocks::iterator next);
-    Use below(std::string_view name) const;
 
     Walk walk_;
     Blocks blocks_{{"", {}}};
