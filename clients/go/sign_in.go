@@ -82,6 +82,20 @@ func (s *signIn) attempt(ctx context.Context, send sender, r *request, limit tim
 	}
 }
 
+// isOutdated reports whether the request's token has been replaced, or is due to be.
+func (s *signIn) isOutdated(r *request) bool {
+	jwt, _ := s.file.read() // Once a JWT has been read, that one replaces an unusable file.
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	token := s.usable()
+	return token == nil || !s.isFresh(token, jwt) || token.text != r.token
+}
+
+// isFresh requires the mutex.
+func (s *signIn) isFresh(token *issuedToken, jwt string) bool {
+	return token.jwt == jwt && s.client.since(token.requested) < token.due
+}
+
 // usable returns nil if the token was rejected or has expired. The caller must hold the mutex.
 func (s *signIn) usable() *issuedToken {
 	if s.token == nil || s.token.isRejected || s.client.since(s.token.requested) >= s.token.lifetime {
@@ -97,7 +111,7 @@ func (s *signIn) current(ctx context.Context, send sender, limit time.Duration) 
 	}
 	s.mutex.Lock()
 	token, other := s.usable(), s.running
-	if token != nil && (other != nil || (token.jwt == jwt && s.client.since(token.requested) < token.due)) {
+	if token != nil && (other != nil || s.isFresh(token, jwt)) {
 		s.mutex.Unlock()
 		return token, nil
 	}

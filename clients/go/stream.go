@@ -3,6 +3,7 @@ package gavel
 import (
 	"context"
 	"errors"
+	"io"
 	"time"
 )
 
@@ -71,7 +72,7 @@ func (st *stream) follow() error {
 	}
 	// The time that the connection took need not count against every confirmation.
 	sent = sent.plus(got.stream.began.Sub(sent.awake))
-	isMemberAtFault, err := st.read(got.stream, sent)
+	isMemberAtFault, err := st.read(r, got.stream, sent)
 	if err != errLate && err != errInterrupted {
 		err = unreachable(at.endpoint, err)
 		isMemberAtFault = asError(err).isSilence()
@@ -94,10 +95,10 @@ func (st *stream) open(r *request) (got *response, at *visit, err error) {
 	return got, at, err
 }
 
-func (st *stream) read(body *openBody, confirmed stamp) (isMemberAtFault bool, _ error) {
+func (st *stream) read(r *request, body *openBody, confirmed stamp) (isMemberAtFault bool, _ error) {
 	client, in := st.feed.client, newEventReader(body)
 	var previous time.Duration
-	for {
+	for wasConfirmed := false; ; {
 		m, err := in.next()
 		if err != nil {
 			return false, err
@@ -112,5 +113,10 @@ func (st *stream) read(body *openBody, confirmed stamp) (isMemberAtFault bool, _
 		if in.isDrained() && client.since(confirmed) > oldestConfirmation {
 			return !m.isConfirmed, errLate
 		}
+		// Only a request renews a token, so the stream is opened again before its token expires.
+		if signIn := st.members.signIn; m.isConfirmed && wasConfirmed && signIn != nil && signIn.isOutdated(r) {
+			return false, io.EOF
+		}
+		wasConfirmed = wasConfirmed || m.isConfirmed
 	}
 }

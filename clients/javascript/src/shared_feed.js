@@ -23,6 +23,8 @@ const SHORTEST_BACKOFF = 1000, LONGEST_BACKOFF = 60_000;
 const SHORTEST_CHECK = 100, LONGEST_CHECK = 1000;
 // A subscriber returns to its own polls when this many bytes wait for it. A change counts as its value plus an overhead.
 const LONGEST_QUEUE = 4 << 20, CHANGE_OVERHEAD = 256;
+// A stream is replaced when former subscribers have cost this many bytes, by their changes or their place in the index.
+const MOST_WASTE = 1 << 20;
 
 export class SharedFeed {
     revision = 0;  // The stream has delivered everything up to this revision.
@@ -42,6 +44,7 @@ export class SharedFeed {
     #stream;
     #isRunning = false;
     #needsStream = false;  // The open stream does not serve every subscriber.
+    #waste = 0;
     #openedAt = -Infinity;
     #backoff = 0;
     #retriesAt = 0;
@@ -85,6 +88,7 @@ export class SharedFeed {
         this.#all.delete(subscription);
         this.#unconfirmed.delete(subscription);
         this.#index.remove(subscription);
+        this.#waste += CHANGE_OVERHEAD;
         if (this.#all.size > 0) return;
         this.#index = new Index();
         this.#stream?.close();
@@ -125,6 +129,7 @@ export class SharedFeed {
         }
         this.revision = lowest;
         this.#needsStream = false;
+        this.#waste = 0;
         this.#openedAt = performance.now();
         const stream = this.#stream = new Stream(this.#members, this.#now);
         try {
@@ -168,7 +173,8 @@ export class SharedFeed {
         /** @type {Map<Subscription, Change[]>} */
         const changesOf = new Map();
         for (const event of events) {
-            const receivers = this.#index.find(event.key).filter((each) => each.revision < revision);
+            const matching = this.#index.find(event.key), receivers = matching.filter((each) => each.revision < revision);
+            if (matching.length === 0) this.#waste += CHANGE_OVERHEAD + (event.value?.length ?? 0);
             if (receivers.length === 0) continue;
             const change = changeOf(event);
             for (const each of receivers) {
@@ -192,7 +198,7 @@ export class SharedFeed {
             each.setConfirmed(true);
             each.options.onSuccess?.();
         }
-        if (this.#needsStream) this.#stream?.close();
+        if (this.#needsStream || this.#waste > MOST_WASTE) this.#stream?.close();
     }
 
     // Caches that may soon be stale must watch their own clocks again.

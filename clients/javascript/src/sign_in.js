@@ -49,6 +49,12 @@ export class SignIn {
         return Math.min(Math.max(lifetime * QUEUED_REQUEST, SHORTEST_WAIT), LONGEST_WAIT);
     }
 
+    /** Returns whether the request's token has been replaced, or is due to be. @param {Request} request */
+    isOutdated({headers}) {
+        const token = this.#usable();
+        return !token || !this.#isFresh(token, this.#readJwt()) || headers.Authorization !== `Bearer ${token.text}`;
+    }
+
     /**
      * Sends the request with a token, and once more with a new one after a 401. A second 401 is final only if the
      * cluster has issued the same token again. Another token may have expired or been revoked while the request was open.
@@ -76,6 +82,11 @@ export class SignIn {
         return Math.max(...this.#now().map((time, at) => time - requested[at]));
     }
 
+    /** @param {IssuedToken} token @param {string} jwt */
+    #isFresh(token, jwt) {
+        return token.jwt === jwt && this.#age(token) < token.due;
+    }
+
     #usable() {
         const token = this.#settings.issued;
         return token && !token.isRejected && this.#age(token) < token.lifetime ? token : undefined;
@@ -84,7 +95,7 @@ export class SignIn {
     /** @param {Send} send @param {number} limit @param {AbortSignal} [signal] @returns {Promise<IssuedToken>} */
     async #current(send, limit, signal) {
         const jwt = this.#readJwt(), token = this.#usable(), other = this.#running;
-        if (token && (other || (token.jwt === jwt && this.#age(token) < token.due))) return token;
+        if (token && (other || this.#isFresh(token, jwt))) return token;
         if (!other) return this.#running = this.#renew(send, jwt, limit, signal).finally(() => this.#running = undefined);
         try {
             return await withDeadline(limit, (deadline) => unlessAborted(unlessAborted(other, signal), deadline));

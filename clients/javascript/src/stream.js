@@ -69,8 +69,12 @@ export class Stream {
                 latest.bytes = performance.now();
                 for (const step of this.#parser.parse(piece)) {
                     if (signal.aborted) break;
-                    if (step.confirmedMs !== undefined) latest.confirmation = latest.bytes;
+                    const {hasConfirmed} = this;
                     onStep(step, step.confirmedMs === undefined ? undefined : this.#confirm(step.confirmedMs));
+                    if (step.confirmedMs === undefined) continue;
+                    latest.confirmation = latest.bytes;
+                    // Only a request renews a token, so the stream is opened again before its token expires.
+                    if (hasConfirmed && this.#members.signIn?.isOutdated(request)) this.close();
                 }
             }
             throw new Error('the stream has ended');

@@ -119,10 +119,10 @@ class Batcher:
         try:
             if batch.waiting:
                 outcome = await self._send(batch)
+        except (OSError, GavelError) as error:  # A rejected certificate is also a ValueError.
+            outcome = error
         except ValueError:
             outcome = ConnectionError('the response to a batch is not valid HTTP')
-        except (OSError, GavelError) as error:
-            outcome = error
         finally:
             for part in list(batch.waiting):
                 batch.finish(part, outcome)

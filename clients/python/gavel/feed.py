@@ -227,6 +227,7 @@ class Feed:
             if 'gavel-partial' in answer.headers:
                 raise GavelError('partial-rights', 'the caller may read only a part of the watched keys')
             while piece := await self._members.read(request, answer.stream, limits):
+                earlier = stream.progress.covers
                 for event in parser.feed(piece):
                     stream.stop.check()
                     self._accept(stream, event)
@@ -234,6 +235,8 @@ class Feed:
                     waiter.wake()
                 if stream.progress.covers:
                     limits.silence = SILENCE
+                if earlier not in (None, stream.progress.covers) and self._members.needs_new_token(request):
+                    return
                 is_between_revisions = parser.is_between_events() and not stream.incomplete
                 if is_between_revisions and (stream.confirmed_at.age() > SILENCE
                                              or stream.unwanted_bytes > UNWANTED_BYTES):

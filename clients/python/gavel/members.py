@@ -113,6 +113,10 @@ class Members:
         """Returns the seconds after which a waiter must renew its request."""
         return self._sign_in.longest_wait() if self._sign_in else LONGEST_WAIT
 
+    def needs_new_token(self, request: Request) -> bool:
+        """Only a request renews a token, so a stream must be opened again before its token expires."""
+        return self._sign_in is not None and self._sign_in.is_outdated(request)
+
     async def _send(self, request: Request, limit: float, stop: Stop) -> Answer:
         stop.check()
         at = request.member or self.current

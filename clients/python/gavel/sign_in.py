@@ -55,6 +55,11 @@ class SignIn:
         lifetime = self._token.lifetime if self._token else 0
         return min(max(lifetime * QUEUED_REQUEST, SHORTEST_WAIT), LONGEST_WAIT)
 
+    def is_outdated(self, request: Request) -> bool:
+        """Returns whether the request's token has been replaced, or is due to be."""
+        token = self._fresh(self._credentials.jwt())
+        return not token or request.headers['Authorization'] != f'Bearer {token.text}'
+
     async def attempt(self, send: Send, request: Request, limit: float, stop: Stop) -> Answer:
         """Sends the request with a token, and once more with a new one after a 401.
 

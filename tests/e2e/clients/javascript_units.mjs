@@ -197,3 +197,22 @@ test('a watch that is not consumed returns to its own polls, and delays no cache
     assert.equal(cache.get('a').revision, 10);
     await cache.close();
 });
+
+test('a stream is replaced when it brings much that only a former subscriber wanted', async () => {
+    const [client, member] = mocked(), all = await client.cache('');
+    await until(() => member.streams[0]);
+    const kept = await client.cache('app/');
+    await until(() => member.requests.filter(({target}) => target.includes('since=')).length === 3);
+    await nextTurn();
+    await all.close();
+    member.streams[0].write(event('put', {key: 'other', revision: 2, value: 'A'.repeat(2 << 20)}, 2));
+    member.streams[0].write(event('bookmark', {confirmed_ms: 0}, 3));
+    await kept.waitFor(3);
+    try {
+        assert.ok(member.streams[0].destroyed);
+        await until(() => member.streams[1]);
+        assert.deepEqual(JSON.parse(Buffer.from(member.requests.at(-1).body)), {prefixes: ['app/'], keys: []});
+    } finally {
+        await kept.close();
+    }
+});

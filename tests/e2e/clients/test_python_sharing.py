@@ -100,6 +100,20 @@ def test_the_unanswered_writes_of_a_broken_batch_are_retried_with_their_idempote
         ''')
 
 
+def test_the_calls_of_a_batch_report_a_rejected_certificate() -> None:
+    run_program(BATCHES + '''
+        import ssl
+        from gavel.connection import Connection
+        async def reject(*_):
+            raise ssl.SSLCertVerificationError('unknown issuer')
+        Connection.open = reject
+        async def main():
+            calls = await together(gavel.get('a', timeout=1), gavel.get('b', timeout=1))
+            return await asyncio.gather(*calls, return_exceptions=True)
+        assert all('unknown issuer' in str(each) for each in asyncio.run(main()))
+        ''')
+
+
 def test_a_confirmation_is_no_fresher_than_the_members_intervals_or_the_present() -> None:
     run_program('''
         from gavel.clock import Stamp

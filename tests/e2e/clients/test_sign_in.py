@@ -150,6 +150,14 @@ def test_locks_waits_watches_and_caches_outlive_several_tokens(setup: SharedSetu
 
 
 @with_access_control
+def test_an_idle_cache_renews_its_token_before_it_expires(setup: SharedSetup) -> None:
+    """After the expiry, the identity's limit on tokens could refuse the sign-in."""
+    workload = Workload(setup, SHORT_TTL)
+    workload.driver().cache(setup.prefix)
+    await_that('a sign-in presents the current token', lambda: workload.used_tokens(SIGN_IN), 30)
+
+
+@with_access_control
 def test_many_waiters_keep_their_places_and_share_the_renewals(setup: SharedSetup) -> None:
     workload, name = Workload(setup, SHORT_TTL), f'{setup.prefix}deploy'
     driver = workload.driver()
