@@ -26,7 +26,8 @@ def request(method, target, body=b'', **fields):
 
 
 def send(connection, *requests, **fields):
-    connection.request('POST', '/v1/batch', b''.join(requests), {'Content-Type': 'application/http', **fields})
+    fields['Content-Type'] = 'application/http'
+    connection.request('POST', '/v1/batch', b''.join(requests), fields)
     return connection.getresponse()
 
 
@@ -59,8 +60,8 @@ def test_each_part_has_its_own_result_and_none_waits_for_another(run):
 
         parts = run_batch(connection, request('GET', 'config/k7'), request('GET', 'config/large'),
                           request('GET', 'config/none'), request('PUT', 'locks/a?ttl=9s&wait=1s'),
-                          request('GET', 'config/k1?wait=1s', If_None_Match='*'), request('GET', 'watch?prefix='),
-                          request('HEAD', 'config/k1'), request('POST', 'batch', puts[0]))
+                          request('GET', 'config/k1?wait=1s', If_None_Match='*'), request('HEAD', 'config/k1'),
+                          request('GET', 'watch?prefix='), request('POST', 'batch', puts[0]))
         assert [part.status for part in parts] == [200, 200, 404, 400, 400, 400, 400, 400]
         assert (parts[0].body, parts[1].body) == (b'7', large)
 
@@ -98,7 +99,8 @@ def test_a_part_has_the_identity_and_address_of_its_batch_and_its_own_audit_reco
         parts = run_batch(app.connect(), *requests, **app.fields(), **{'X-Forwarded-For': '192.0.2.7'})
 
         assert [part.status for part in parts] == [201, 403]
-        await_that('both are audited', lambda: all(f'"{id}"' in file.read_text() for id in ('allowed', 'denied')))
+        await_that('both are audited',
+                   lambda: all(f'"{id}"' in file.read_text() for id in ('allowed', 'denied')))
         records = {each['request_id']: (each['event'], each['identity'], each['address'])
                    for each in map(json.loads, file.read_text().splitlines())}
         assert records['allowed'] == ('write', 'app', '192.0.2.7')

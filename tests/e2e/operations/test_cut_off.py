@@ -67,7 +67,8 @@ def test_a_stream_that_follows_the_membership_ends_when_a_member_is_added(run: R
         member, = cluster.members
 
         def endpoints() -> str:
-            return member.ask('GET', '/livez', headers={'Known-Endpoints': '0'}).headers.get('Gavel-Endpoints', '')
+            response = member.ask('GET', '/livez', headers={'Known-Endpoints': '0'})
+            return response.headers.get('Gavel-Endpoints', '')
 
         await_that('it advertises itself', lambda: '://' in endpoints())
         connection = member.connect()
