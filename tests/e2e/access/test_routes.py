@@ -49,7 +49,7 @@ def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: 
                 asked.pop(each.name).result()
         for member in others:
             member.send(signal.SIGCONT)
-        for name in 'getPulse', 'streamEvents':
+        for name in 'getPulse', 'streamEvents', 'watchMany':
             stream = asked.pop(name).result()
             assert stream.status in (401, 503) or b'"unauthenticated"' in stream.body, stream
         answers = {name: each.result() for name, each in asked.items()}
