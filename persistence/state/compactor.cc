@@ -195,8 +195,11 @@ void Compactor::free_space_for(std::span<const statemachine::Row> rows, const Yi
     // Commits are far smaller than this, so on most volumes their rows need not be measured.
     constexpr std::uint64_t ample_bytes = 8ULL << 30U;
     const auto must_merge = [this](std::uint64_t bytes) {
-        return plan_for(sizes()).must_merge_before(
-            bytes, available_bytes() + folder_.reserve().pending_bytes());
+        const auto all = sizes();
+        MergePlan plan = plan_for(all);
+        // A running merge still copies the rows that later commits have deleted.
+        if (merge_ != nullptr) plan.live_bytes = std::max(plan.live_bytes, merge_->live_bytes);
+        return plan.must_merge_before(bytes, available_bytes() + folder_.reserve().pending_bytes());
     };
     if (!must_merge(ample_bytes)) return;
     const std::uint64_t commit_bytes = estimate_file_bytes(rows);
@@ -241,6 +244,7 @@ void Compactor::begin_merge(bool is_full_merge_due, std::uint64_t input_bytes_ma
     const auto began = Clock::now();
     try {
         merge_ = std::make_unique<Merge>(folder_, seal_, files);
+        merge_->live_bytes = plan.live_bytes;
     } catch (const DiskError& error) {
         if (!error.is_for_want_of_room()) throw;
         postpone_merges(Clock::now() - began);

@@ -97,6 +97,7 @@ private:
         // These count the commits since the merge began.
         std::uint64_t commits = 0;
         std::uint64_t committed_bytes = 0;
+        std::uint64_t live_bytes{};  // This was the size of the state when the merge began.
     };
 
     std::vector<std::uint64_t> sizes() const;
