@@ -60,8 +60,9 @@ def test_each_part_has_its_own_result_and_none_waits_for_another(run):
 
         parts = run_batch(connection, request('GET', 'config/k7'), request('GET', 'config/large'),
                           request('GET', 'config/none'), request('PUT', 'locks/a?ttl=9s&wait=1s'),
-                          request('GET', 'config/k1?wait=1s', If_None_Match='*'), request('HEAD', 'config/k1'),
-                          request('GET', 'watch?prefix='), request('POST', 'batch', puts[0]))
+                          request('GET', 'config/k1?wait=1s', If_None_Match='*'),
+                          request('HEAD', 'config/k1'), request('GET', 'watch?prefix='),
+                          request('POST', 'batch', puts[0]))
         assert [part.status for part in parts] == [200, 200, 404, 400, 400, 400, 400, 400]
         assert (parts[0].body, parts[1].body) == (b'7', large)
 
