@@ -51,6 +51,7 @@ inline constexpr std::array command_list{
 
 // These describe a command that stands among those of another file, which calls the function.
 void add_remove_command(Command& app);
+void add_diff_command(Command& app);
 void add_invite_command(Command& members);
 void add_can_stop_command(Command& members);
 void add_member_init_command(Command& members);
