@@ -45,6 +45,7 @@ Result<std::uint64_t, Failure> read_list(Client& client, const ListRequest& list
 
         const JsonDocument page(std::move(response->body));
         if (!page.root().exists()) return not_json_failure(*response);
+        if (list.on_page) list.on_page(*response, page.root());
         for (const JsonView item : page.root()[list.member].elements()) {
             on_item(item);
             ++count;

@@ -15,6 +15,8 @@ struct ListRequest {
     std::string target;  // It must have a query, which may be empty.
     std::string member;  // This member of each page has the items.
     std::optional<std::uint64_t> items_max{};
+    // This is called before the items of each page. The response no longer has its body.
+    std::function<void(const HttpResponse&, JsonView page)> on_page{};
 };
 
 // Passes the items of all pages to `on_item`, in order, and returns their number. A view is valid
