@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 )
+
+// timePerMiB is the additional time that a large request gets to be sent and committed.
+const timePerMiB = time.Second
 
 // An Entry is a key and its stored bytes.
 type Entry struct {
@@ -26,7 +30,7 @@ func (e Entry) clone() *Entry {
 
 func cloneBytes(value []byte) []byte { return append(value[:0:0], value...) }
 
-// A WriteOption modifies Put, Delete or Transact. An option that does not apply to the call is an error.
+// A WriteOption modifies a write, such as Put. An option that does not apply to the call is an error.
 type WriteOption func(*writeConfig)
 
 type writeConfig struct {
@@ -90,6 +94,11 @@ func newWriteConfig(options []WriteOption) writeConfig {
 
 // Get reads a key. It returns ErrNotFound if the key does not exist.
 func (c *Client) Get(ctx context.Context, key string) (Entry, error) { return c.get(ctx, key, "") }
+
+// GetAt reads a key as it was at a point. It returns ErrNotFound if the key did not exist then.
+func (c *Client) GetAt(ctx context.Context, key string, at Point) (Entry, error) {
+	return c.get(ctx, key, "?revision="+quote(string(at)))
+}
 
 func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
 	got, err := c.members.call(ctx, newBatchable(callLane, "GET", "/v1/config/"+quote(key)+query), usualPatience, usualAttempt)
@@ -191,7 +200,8 @@ func (c *Client) write(ctx context.Context, r *request, w writeConfig) (*respons
 			r.header.Set("If-Locks-Held", strconv.Itoa(count))
 		}
 	}
-	got, err := c.sequencer.write(ctx, r, usualPatience, usualAttempt, nil)
+	extra := time.Duration(len(r.body)>>20) * timePerMiB
+	got, err := c.sequencer.write(ctx, r, usualPatience+extra, usualAttempt+extra, nil)
 	if w.guard != nil && errors.Is(err, ErrLost) {
 		w.guard.markRevoked(strings.Join(w.guard.names, " or ")) // Check must fail once the caller knows of the loss.
 	}

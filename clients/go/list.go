@@ -7,6 +7,15 @@ import (
 
 // Entries iterates over the keys with a prefix, at a single revision. The iteration stops after an error.
 func (c *Client) Entries(ctx context.Context, prefix string) func(yield func(Entry, error) bool) {
+	return c.entries(ctx, prefix, "")
+}
+
+// EntriesAt is like Entries, but reads the keys as they were at a point.
+func (c *Client) EntriesAt(ctx context.Context, prefix string, at Point) func(yield func(Entry, error) bool) {
+	return c.entries(ctx, prefix, "&revision="+quote(string(at)))
+}
+
+func (c *Client) entries(ctx context.Context, prefix, point string) func(yield func(Entry, error) bool) {
 	return func(yield func(Entry, error) bool) {
 		err := lister{
 			fetch: func(ctx context.Context, target string) (*response, error) {
@@ -15,7 +24,7 @@ func (c *Client) Entries(ctx context.Context, prefix string) func(yield func(Ent
 			prefetch: func(ctx context.Context, target string) (*response, error) {
 				return c.members.attempt(ctx, newBulkRequest(target), usualAttempt)
 			},
-		}.forEachPage(ctx, prefix, func(p page) bool {
+		}.forEachPage(ctx, prefix, point, func(p page) bool {
 			for _, entry := range p.entries {
 				if !yield(*entry, nil) {
 					return false
@@ -36,9 +45,11 @@ type lister struct {
 	fetch, prefetch func(ctx context.Context, target string) (*response, error)
 }
 
-func (l lister) forEachPage(ctx context.Context, prefix string, take func(page) bool) error {
+// forEachPage adds the query point only to the first request. Later ones have the revision in their cursor, and an age
+// or a tag could mean another one by then.
+func (l lister) forEachPage(ctx context.Context, prefix, point string, take func(page) bool) error {
 	first := "/v1/config?prefix=" + quote(prefix) + "&values=base64&limit=1000"
-	got, err := l.fetch(ctx, first)
+	got, err := l.fetch(ctx, first+point)
 	for err == nil {
 		linked := linkedCursor(got)
 		var p page

@@ -133,7 +133,7 @@ func (p *poller) snapshot(ctx context.Context) (delivery, error) {
 		}
 		result.updates = nil
 		prefetch := func(ctx context.Context, target string) (*response, error) { return p.attempt(ctx, target, 0) }
-		err = lister{p.get, prefetch}.forEachPage(ctx, p.filter.name, func(listed page) bool {
+		err = lister{p.get, prefetch}.forEachPage(ctx, p.filter.name, "", func(listed page) bool {
 			update := Update{Revision: listed.revision}
 			if len(listed.entries) > 0 {
 				update.Changes = make([]Change, len(listed.entries))

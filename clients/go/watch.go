@@ -23,8 +23,8 @@ type Change struct {
 }
 
 // Watch iterates over a snapshot of the keys with a prefix, and then over each change exactly once,
-// reconnecting as needed. To resume an earlier watch, pass its Position as since. The iteration stops
-// after an error, including the cancellation of ctx.
+// reconnecting as needed. To resume an earlier watch, pass its Position as since. The text of a Point
+// starts it there, without a snapshot. The iteration stops after an error, including the cancellation of ctx.
 //
 //	for update, err := range client.Watch(ctx, "app/", "") { … }
 //

@@ -45,18 +45,31 @@ export class Gavel {
     register(key: string, value: unknown, options?: RegisterOptions): Promise<Registration>;
 
     /** Reads a key. Resolves to null if it does not exist. */
-    get(key: string, options?: Cancellable): Promise<Entry | null>;
+    get(key: string, options?: ReadOptions): Promise<Entry | null>;
     /** Stores a value and resolves to the revision. Values other than bytes and strings are encoded as JSON.
      * Without `contentType`, an existing key keeps its content type, and the value must be valid for it. */
     put(key: string, value: unknown, options?: PutOptions): Promise<number>;
     /** Deletes a key. Resolves to false if it did not exist. */
     delete(key: string, options?: DeleteOptions): Promise<boolean>;
     /** Yields all keys with the prefix, at a single revision. They are fetched in pages. */
-    entries(prefix: string, options?: Cancellable): AsyncGenerator<Entry, void, void>;
+    entries(prefix: string, options?: ReadOptions): AsyncGenerator<Entry, void, void>;
     entries(): AsyncGenerator<Entry, void, void>;
     /** Runs a transaction. Conditions and operations are as in the HTTP API, and values as in put(). */
     transact(conditions: readonly Condition[], then: readonly Operation[], otherwise?: readonly Operation[],
              options?: WriteOptions): Promise<Outcome>;
+    /**
+     * Writes the differences between `values` and a prefix that ends in `/`, at a single revision.
+     * It takes up to 10,000 keys and 16 MiB.
+     */
+    apply(prefix: string, values: Values, options?: ApplyOptions): Promise<Applied>;
+    /** Restores a key, or all keys with a prefix that ends in `/`, to their state at a point. Resolves to the new revision. */
+    rollback(name: string, to: Point, options?: WriteOptions): Promise<number>;
+    /** Tags a state of a prefix that ends in `/`. */
+    setTag(name: string, prefix: string, options?: TagOptions): Promise<Tag>;
+    /** Lists the tags of a prefix, and of the prefixes above and below it, newest revision first. */
+    tags(prefix?: string, options?: Cancellable): Promise<Tag[]>;
+    /** Deletes a tag. Resolves to false if it did not exist. */
+    deleteTag(name: string, prefix: string, options?: Cancellable): Promise<boolean>;
     /** Lists the retained changes of a key, newest first. Each JSON value takes one more request. */
     history(key: string, options?: HistoryOptions): Promise<KeyChange[]>;
     /** Yields a reset and a snapshot, then each change exactly once, reconnecting as needed. */
@@ -304,6 +317,55 @@ export interface Outcome {
     got: Map<string, Entry | null>;
 }
 
+/** Names a past state: a revision, a time, an age such as `"12h"`, or a tag. */
+export type Point = number | Date | string;
+
+/**
+ * Maps names that are relative to a prefix to their values. Values other than bytes and strings are encoded as JSON;
+ * for those two, a name's extension chooses the content type.
+ */
+export type Values = Readonly<Record<string, unknown>> | ReadonlyMap<string, unknown>;
+
+/** The result of apply(). */
+export interface Applied {
+    /** The revision of the deployment. After a dry run, pass it as `ifAsAt`. */
+    revision: number;
+    /** A rollback to this revision undoes the deployment. It equals `revision` if nothing was written. */
+    previousRevision: number;
+    /** The number of new keys. */
+    created: number;
+    /** The number of keys that got another value. */
+    changed: number;
+    /** The number of keys that were pruned. */
+    deleted: number;
+    /** The number of keys that already had their value. */
+    unchanged: number;
+    /** The changes, by full key. This can be null if the request was retried. */
+    changes: Map<string, 'created' | 'changed' | 'deleted'> | null;
+}
+
+/** Names the state of a prefix at one revision, and keeps its values. */
+export interface Tag {
+    /** The name of the tag. */
+    name: string;
+    /** The prefix to which it belongs. */
+    prefix: string;
+    /** The revision of the state. */
+    revision: number;
+    /** The number of keys that it keeps. */
+    keys: number;
+    /** The size of those keys. */
+    bytes: number;
+    /** When the tag was set, by the cluster's clock. */
+    time: Date;
+    /** The author that the caller gave, or an empty string. It is not authenticated. */
+    author: string;
+    /** The reason that the caller gave, or an empty string. */
+    reason: string;
+    /** The authenticated identity of the caller, unless it was anonymous. */
+    identity?: string;
+}
+
 /** The work that runs while a lock is held. */
 export type Block<T> = (lock: Lock) => T | PromiseLike<T>;
 
@@ -447,6 +509,34 @@ export interface DeleteOptions extends WriteOptions {
     recursive?: boolean;
 }
 
+/** The options of get() and entries(). */
+export interface ReadOptions extends Cancellable {
+    /** Reads the state at this point. An explicit undefined is a TypeError. */
+    at?: Point;
+}
+
+/** The options of apply(). */
+export interface ApplyOptions extends WriteOptions {
+    /** Deletes the other keys with the prefix, except ephemeral ones. */
+    prune?: boolean;
+    /** Makes every check, and changes nothing. */
+    dryRun?: boolean;
+    /** The call rejects with Conflict if the prefix has changed since this point. An explicit undefined is a TypeError. */
+    ifAsAt?: Point;
+}
+
+/** The options of setTag(). */
+export interface TagOptions extends Cancellable {
+    /** Tags the state at this point instead of the current one. An explicit undefined is a TypeError. */
+    at?: Point;
+    /** Without this, the call fails with `tag-exists` if the prefix has a tag of this name. */
+    replace?: boolean;
+    /** One line of text. The default is the client's `author`. */
+    author?: string;
+    /** One line of text. */
+    reason?: string;
+}
+
 /** The options of history(). */
 export interface HistoryOptions extends Cancellable {
     /** Limits the number of changes. The default is all that are retained. */
@@ -461,8 +551,8 @@ export interface ObserveOptions extends Cancellable {
 
 /** The options of watch(). */
 export interface WatchOptions extends ObserveOptions {
-    /** Resumes an earlier watch after the revision with this `position`. */
-    since?: string;
+    /** Resumes an earlier watch after the revision with this `position`, or starts after a point, without a snapshot. */
+    since?: Point;
 }
 
 /** The options of cache(). */

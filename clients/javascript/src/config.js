@@ -1,11 +1,12 @@
-// This module implements keys and transactions. index.d.ts describes the methods.
+// This module implements keys, transactions, deployments and tags. index.d.ts describes the methods.
 
 import {Cache} from './cache.js';
+import {appliedOf, applyRequest, tagOf, tagTarget} from './deployments.js';
 import {LockLost, codeOf} from './errors.js';
 import {REVOKED} from './lease.js';
 import {Lock} from './lock.js';
-import {Request, inPath, withJson} from './members.js';
-import {prefixIn, validateOptions, validateRestrictions} from './options.js';
+import {ATTEMPT, PATIENCE, Request, inPath, withJson} from './members.js';
+import {pointText, prefixIn, validateOptions, validateRestrictions} from './options.js';
 import {history, pages, read} from './reading.js';
 import {encoded, entryOf, inHeader, sent} from './values.js';
 import {onAbort} from './waiting.js';
@@ -16,6 +17,8 @@ import {watch} from './watching.js';
 
 const OF_WRITES = ['signal', 'guard', 'author', 'reason'];
 const OF_CONDITIONS = ['key', 'exists', 'revision', 'version', 'lock', 'token', 'session'];
+// A large request gets this much more time to be sent and committed.
+const MS_PER_MIB = 1000;
 
 export class Config {
     #context;
@@ -27,10 +30,11 @@ export class Config {
         this.#members = context.members;
     }
 
-    /** @param {string} key @param {Api.Cancellable} options */
+    /** @param {string} key @param {Api.ReadOptions} options */
     async get(key, options = {}) {
-        validateOptions(options, ['signal']);
-        return read(this.#members, key, options).catch((error) => {
+        validateOptions(options, ['signal', 'at']);
+        validateRestrictions(options, ['at']);
+        return read(this.#members, key, {revision: options.at, signal: options.signal}).catch((error) => {
             if (codeOf(error) === 'key-not-found') return null;
             throw error;
         });
@@ -57,20 +61,21 @@ export class Config {
     async delete(key, options = {}) {
         validateOptions(options, [...OF_WRITES, 'ifRevision', 'recursive']);
         const target = `/v1/config/${inPath(key)}${options.recursive ? '?recursive=true' : ''}`;
-        return this.#write(new Request('DELETE', target), options).then(() => true, (error) => {
+        return this.#write(new Request('DELETE', target), options, !options.recursive).then(() => true, (error) => {
             if (codeOf(error) === 'key-not-found') return false;
             throw error;
         });
     }
 
-    /** @param {[prefix?: string, options?: Api.Cancellable]} given @returns {AsyncGenerator<Api.Entry, void, void>} */
+    /** @param {[prefix?: string, options?: Api.ReadOptions]} given @returns {AsyncGenerator<Api.Entry, void, void>} */
     async* entries(...given) {
         const prefix = prefixIn(given), [, options = {}] = given;
-        validateOptions(options, ['signal']);
+        validateOptions(options, ['signal', 'at']);
+        validateRestrictions(options, ['at']);
         const stop = new AbortController(), {signal} = stop;
         const forget = onAbort(options.signal, () => stop.abort(options.signal?.reason));
         try {
-            for await (const page of pages(this.#members, prefix, (request) => this.#members.call(request, {signal}))) {
+            for await (const page of pages(this.#members, prefix, (request) => this.#members.call(request, {signal}), options.at)) {
                 signal.throwIfAborted();
                 for (const item of page.items) yield entryOf(item);
             }
@@ -105,6 +110,44 @@ export class Config {
         return {succeeded: answer.succeeded, revision: answer.revision, got};
     }
 
+    /** @param {string} prefix @param {Api.Values} values @param {Api.ApplyOptions} options */
+    async apply(prefix, values, options = {}) {
+        validateOptions(options, [...OF_WRITES, 'prune', 'dryRun', 'ifAsAt']);
+        validateRestrictions(options, ['ifAsAt']);
+        return appliedOf(await this.#write(applyRequest(prefix, values, options), options, false));
+    }
+
+    /** @param {string} name @param {Api.Point} to @param {Api.WriteOptions} options @returns {Promise<number>} */
+    async rollback(name, to, options = {}) {
+        validateOptions(options, OF_WRITES);
+        const request = withJson('POST', '/v1/rollback', {[name.endsWith('/') ? 'prefix' : 'key']: name, to_revision: pointText(to)});
+        return (await this.#write(request, options, false)).revision;
+    }
+
+    /** @param {string} name @param {string} prefix @param {Api.TagOptions} options */
+    async setTag(name, prefix, options = {}) {
+        validateOptions(options, ['signal', 'author', 'reason', 'at', 'replace']);
+        validateRestrictions(options, ['at']);
+        const request = withJson('PUT', tagTarget(name, prefix), {revision: pointText(options.at), replace: options.replace});
+        return tagOf(await this.#write(request, options, false));
+    }
+
+    /** @param {string} prefix @param {Api.Cancellable} options @returns {Promise<Api.Tag[]>} */
+    async tags(prefix = '', options = {}) {
+        validateOptions(options, ['signal']);
+        const request = new Request('GET', `/v1/tags?prefix=${encodeURIComponent(prefix)}`);
+        return (await this.#members.call(request, options)).json().tags.map(tagOf);
+    }
+
+    /** @param {string} name @param {string} prefix @param {Api.Cancellable} options */
+    async deleteTag(name, prefix, options = {}) {
+        validateOptions(options, ['signal']);
+        return this.#write(new Request('DELETE', tagTarget(name, prefix)), options, false).then(() => true, (error) => {
+            if (codeOf(error) === 'tag-not-found') return false;
+            throw error;
+        });
+    }
+
     /** @param {[prefix?: string, options?: Api.WatchOptions]} given */
     watch(...given) {
         const prefix = prefixIn(given), [, options = {}] = given;
@@ -126,11 +169,11 @@ export class Config {
         return history(this.#members, key, limit, signal);
     }
 
-    /** @param {Request} request @param {Api.WriteOptions & {ifRevision?: number, recursive?: boolean}} options */
-    async #write(request, options) {
+    /** @param {Request} request @param {Api.WriteOptions & {ifRevision?: number}} options */
+    async #write(request, options, mayShare = true) {
         const {ifRevision, guard, signal, author = this.#context.author, reason} = options;
         validateRestrictions(options, ['ifRevision', 'guard']);
-        request.mayShare = !options.recursive;
+        request.mayShare = mayShare;
         if (author) request.headers['Gavel-Author'] = inHeader(author);
         if (reason) request.headers['Gavel-Reason'] = inHeader(reason);
         if (ifRevision === 0) request.headers['If-None-Match'] = '*';
@@ -139,8 +182,9 @@ export class Config {
             if (!(guard instanceof Lock)) throw new TypeError('guard must be a lock');
             Object.assign(request.headers, await guard.guard());
         }
+        const extra = ((request.body?.length ?? 0) >> 20) * MS_PER_MIB;
         try {
-            return (await this.#context.sequencer.write(request, {signal})).json();
+            return (await this.#context.sequencer.write(request, {signal, patience: PATIENCE + extra, limit: ATTEMPT + extra})).json();
         } catch (error) {
             if (error instanceof LockLost && guard instanceof Lock) guard.loss.lose(REVOKED);
             throw error;

@@ -5,7 +5,7 @@ import {kindOf} from './values.js';
 const TIMES = ['ttl', 'lockDelay', 'timeout', 'holdAtMost'];
 const LABELS = ['author', 'reason', 'name', 'sessionName'];
 const CALLBACKS = ['onChange', 'onState', 'onContact'];
-const FLAGS = ['discover', 'recursive', 'shared'];
+const FLAGS = ['discover', 'recursive', 'shared', 'prune', 'dryRun', 'replace'];
 const CREDENTIALS = ['token', 'tokenFile', 'jwtFile', 'ca', 'cert', 'certKey'];
 
 /**
@@ -42,6 +42,14 @@ export function validateRestrictions(fields, names) {
     if (!name) return;
     const hint = /revision|version/i.test(name) ? ' (`?? 0` requires that the key does not exist)' : '';
     throw new TypeError(`${name} is ${fields[name]}: give it a value${hint}, or omit it`);
+}
+
+/** Returns the text of a point, which the cluster resolves. @param {import('../index.js').Point | undefined} point */
+export function pointText(point) {
+    if (point === undefined || typeof point === 'string') return point;
+    if (Number.isSafeInteger(point)) return String(point);
+    if (kindOf(point) === 'Date' && !Number.isNaN(Number(point))) return /** @type {Date} */ (point).toISOString();
+    throw new TypeError('a point must be a revision, a valid Date, an age or a tag');
 }
 
 /** Only a call without arguments reads all keys. @param {unknown[]} given */

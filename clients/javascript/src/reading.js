@@ -2,19 +2,26 @@
 
 import {codeOf} from './errors.js';
 import {Request, inPath} from './members.js';
+import {pointText} from './options.js';
 import {entryIn, fromBase64} from './values.js';
 
-/** @import {Entry, KeyChange, LockInfo} from '../index.js' */
+/** @import {Entry, KeyChange, LockInfo, Point} from '../index.js' */
 /** @import {MemberResponse, Members} from './members.js' */
 
 const LIST_PAGE_SIZE = 1000, HISTORY_PAGE_SIZE = 500;
 
+/** @param {string} separator @param {Point} [point] */
+function atPoint(separator, point) {
+    const text = pointText(point);
+    return text === undefined ? '' : `${separator}revision=${encodeURIComponent(text)}`;
+}
+
 /**
- * @param {Members} members @param {string} key @param {{revision?: number, signal?: AbortSignal}} options
+ * @param {Members} members @param {string} key @param {{revision?: Point, signal?: AbortSignal}} options
  * @returns {Promise<Entry>}
  */
 export async function read(members, key, {revision, signal}) {
-    const request = new Request('GET', `/v1/config/${inPath(key)}${revision ? `?revision=${revision}` : ''}`);
+    const request = new Request('GET', `/v1/config/${inPath(key)}${atPoint('?', revision)}`);
     request.mayShare = true;
     return entryIn(key, await members.call(request, {signal}));
 }
@@ -22,13 +29,15 @@ export async function read(members, key, {revision, signal}) {
 /**
  * Requests each page before it decodes the previous one, so a caller that stops early must abort that request.
  * @param {Members} members @param {string} prefix @param {(request: Request) => Promise<MemberResponse>} send
- * @returns {AsyncGenerator<{revision: number, items: any[]}>}
+ * @param {Point} [at] @returns {AsyncGenerator<{revision: number, items: any[]}>}
  */
-export async function* pages(members, prefix, send) {
+export async function* pages(members, prefix, send, at) {
     const first = `/v1/config?prefix=${encodeURIComponent(prefix)}&values=base64&limit=${LIST_PAGE_SIZE}`;
     /** @param {string} [cursor] @param {Request} [previous] */
     const begin = (cursor, previous) => {
-        const request = new Request('GET', cursor ? `${first}&cursor=${cursor}` : first, undefined, {Prefer: 'return=minimal'});
+        // Later pages have the revision in their cursor. An age or a tag could mean another one by then.
+        const target = first + (cursor ? `&cursor=${cursor}` : atPoint('&', at));
+        const request = new Request('GET', target, undefined, {Prefer: 'return=minimal'});
         // Only the member that sent a page retains the list's revision.
         request.prefers = previous?.servedBy;
         const pending = send(request);

@@ -3,6 +3,7 @@
 import {inOrder} from './callbacks.js';
 import {Feed, isGone} from './feed.js';
 import {PATIENCE} from './members.js';
+import {pointText} from './options.js';
 import {positionAt} from './positions.js';
 import {isSameEntry} from './values.js';
 import {withDeadline} from './waiting.js';
@@ -21,7 +22,7 @@ const OUTAGE = 2000;
 export async function* watch(context, name, {since, signal, onContact}, kind = 'prefix') {
     const feed = new Feed(context, kind, name, {signal, ...contactReports(context, name, onContact)});
     try {
-        yield* follow(feed, since, signal);
+        yield* follow(feed, pointText(since ?? undefined), signal);
     } finally {
         feed.subscription?.end();
     }

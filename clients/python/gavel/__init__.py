@@ -6,7 +6,8 @@
 from .aio import AsyncCache, AsyncGavel, AsyncLeadership, AsyncLock, AsyncRegistration
 from .cache import Cache
 from .client import Gavel
-from .config import Change, Contender, Entry, KeyChange, LockInfo, Outcome, Reset, Revision, Snapshot
+from .config import (Applied, Change, Contender, Entry, KeyChange, LockInfo, Outcome, Reset, Revision,
+                     Snapshot, Tag)
 from .errors import (CacheTimeout, Cancelled, Conflict, GavelError, LockLost, LockTimeout, SessionLost,
                      Unavailable)
 from .lock import Leadership, Lock
@@ -16,6 +17,6 @@ from .session import Session
 __all__ = ['Gavel', 'Lock', 'Leadership', 'Session', 'Registration', 'Cache',
            'AsyncGavel', 'AsyncLock', 'AsyncLeadership', 'AsyncRegistration', 'AsyncCache',
            'Entry', 'Snapshot', 'Change', 'Reset', 'Revision', 'Outcome', 'KeyChange', 'LockInfo',
-           'Contender',
+           'Contender', 'Applied', 'Tag',
            'GavelError', 'Unavailable', 'Conflict', 'LockTimeout', 'LockLost', 'SessionLost', 'CacheTimeout',
            'Cancelled']

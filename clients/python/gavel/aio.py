@@ -7,13 +7,14 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Any, Self, TypeVar
 
 from .acquiring import Acquire
-from .arguments import OMITTED, given
+from .arguments import OMITTED, Point, given
 from .block import Block, enclosing_holds
 from .bridge import AsyncDispatcher, Opening, call, complete, finished
 from .cache import CacheReader
 from .callbacks import validate_callbacks
 from .client import Gavel
-from .config import Entry, KeyChange, LockInfo, Outcome, Reset, Revision
+from .config import Applied, Entry, KeyChange, LockInfo, Outcome, Reset, Revision, Tag
+from .deployments import Deployments
 from .election import Observer, campaign, proclaim
 from .errors import LockLost
 from .hold import Hold, LockOptions
@@ -252,9 +253,9 @@ class AsyncGavel:
 
         return Opening(open)
 
-    async def get(self, key: str, *, timeout: float | None = None) -> Entry | None:
-        """Returns the entry of a key, or None."""
-        return await call(lambda stop: Keys(self._context, stop, timeout).get(key))
+    async def get(self, key: str, *, at: Point = OMITTED, timeout: float | None = None) -> Entry | None:
+        """Returns the entry of a key, or None, as Gavel.get() does."""
+        return await call(lambda stop: Keys(self._context, stop, timeout).get(key, given('at', at)))
 
     async def put(self, key: str, value: object, *, if_revision: int = OMITTED,
                   guard: AsyncLock = OMITTED, session: Session = OMITTED,
@@ -281,21 +282,52 @@ class AsyncGavel:
         return await call(lambda stop: Keys(self._context, stop, timeout).transact(
             conditions, then, otherwise, options))
 
-    async def entries(self, prefix: str = '') -> list[Entry]:
-        """Returns all keys with the prefix, at a single revision."""
+    async def entries(self, prefix: str = '', *, at: Point = OMITTED) -> list[Entry]:
+        """Returns all keys with the prefix, at a single revision. `at` is a point, as for Gavel.get()."""
         async def read(stop: Stop) -> list[Entry]:
-            pages, entries = Pages(prefix, functools.partial(self._context.members.call, stop=stop)), []
+            send = functools.partial(self._context.members.call, stop=stop)
+            pages, entries = Pages(prefix, send, given('at', at)), []
             while (page := await pages.next()) is not None:
                 entries += page
             return entries
 
         return await call(read)
 
+    async def apply(self, prefix: str, values: Mapping[str, object], *, prune: bool = False,
+                    dry_run: bool = False, if_as_at: Point = OMITTED, guard: AsyncLock = OMITTED,
+                    author: str | None = None, reason: str | None = None,
+                    timeout: float | None = None) -> Applied:
+        """Writes the differences between `values` and a prefix, as Gavel.apply() does."""
+        options = _write_options(OMITTED, guard, author, reason)
+        return await call(lambda stop: Deployments(self._context, stop, timeout).apply(
+            prefix, values, prune, dry_run, given('if_as_at', if_as_at), options))
+
+    async def rollback(self, name: str, to: Point, *, guard: AsyncLock = OMITTED, author: str | None = None,
+                       reason: str | None = None, timeout: float | None = None) -> int:
+        """Restores a key or a prefix, as Gavel.rollback() does."""
+        options = _write_options(OMITTED, guard, author, reason)
+        return await call(lambda stop: Deployments(self._context, stop, timeout).rollback(name, to, options))
+
+    async def set_tag(self, name: str, prefix: str, *, at: Point = OMITTED, replace: bool = False,
+                      author: str | None = None, reason: str | None = None,
+                      timeout: float | None = None) -> Tag:
+        """Tags a state of a prefix, as Gavel.set_tag() does."""
+        return await call(lambda stop: Deployments(self._context, stop, timeout).set_tag(
+            name, prefix, given('at', at), replace, WriteOptions(author=author, reason=reason)))
+
+    async def tags(self, prefix: str = '', *, timeout: float | None = None) -> list[Tag]:
+        """Returns the tags of a prefix, as Gavel.tags() does."""
+        return await call(lambda stop: Deployments(self._context, stop, timeout).tags(prefix))
+
+    async def delete_tag(self, name: str, prefix: str, *, timeout: float | None = None) -> bool:
+        """Deletes a tag. Returns False if it did not exist."""
+        return await call(lambda stop: Deployments(self._context, stop, timeout).delete_tag(name, prefix))
+
     async def history(self, key: str, *, limit: int | None = None) -> list[KeyChange]:
         """Returns the retained changes of a key, newest first."""
         return await call(lambda stop: Keys(self._context, stop).history(key, limit))
 
-    def watch(self, prefix: str = '', *, since: str | None = None,
+    def watch(self, prefix: str = '', *, since: Point | None = None,
               on_contact: OnContact | None = None) -> AsyncIterator[Reset | Revision]:
         """Yields a Reset and a snapshot, then each change exactly once, as Gavel.watch() does."""
         validate_callbacks(can_await=True, on_contact=on_contact)

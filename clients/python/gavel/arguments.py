@@ -2,9 +2,11 @@
 import enum
 import math
 import numbers
+from datetime import UTC, datetime
 from typing import Any, TypeVar
 
 T = TypeVar('T')
+Point = int | str | datetime
 
 
 class _Default(enum.Enum):
@@ -21,6 +23,15 @@ def given(name: str, value: T) -> T | None:
         hint = ', or 0 if the key must not exist' if name == 'if_revision' else ''
         raise TypeError(f'{name} is None: pass a value{hint}, or omit the option')
     return None if value is OMITTED else value
+
+
+def point_text(point: Point) -> str:
+    """The cluster resolves the text. As elsewhere in Python, a naive datetime is a local time."""
+    if isinstance(point, datetime):
+        return point.astimezone(UTC).isoformat(timespec='milliseconds').replace('+00:00', 'Z')
+    if isinstance(point, bool) or not isinstance(point, (int, str)):
+        raise TypeError(f'a point must be a revision, a datetime, an age or a tag, not {point!r}')
+    return str(point)
 
 
 def validate_seconds(name: str, value: object, is_optional: bool = False) -> None:

@@ -7,14 +7,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Self
 
 from .acquiring import Acquire
-from .arguments import OMITTED, given
+from .arguments import OMITTED, Point, given
 from .block import enclosing_holds
 from .cache import Cache
 from .callbacks import Dispatcher, call_safely, validate_callbacks
 from .clock import Clock, clock_of_sleep
-from .config import Entry, KeyChange, LockInfo, Outcome, Reset, Revision
+from .config import Applied, Entry, KeyChange, LockInfo, Outcome, Reset, Revision, Tag
 from .context import Context
 from .credentials import Credentials
+from .deployments import Deployments
 from .directory import Directory
 from .election import Observer, campaign
 from .environment import variable
@@ -150,9 +151,11 @@ class Gavel:
         call_in_background(registrar.open, registration.close)
         return registration
 
-    def get(self, key: str, *, timeout: float | None = None) -> Entry | None:
-        """Returns the entry of a key, or None. It raises Unavailable after `timeout`, 15 by default."""
-        return run_call(lambda stop: Keys(self._context, stop, timeout).get(key))
+    def get(self, key: str, *, at: Point = OMITTED, timeout: float | None = None) -> Entry | None:
+        """Returns the entry of a key, or None. It raises Unavailable after `timeout`, 15 by default.
+
+        `at` reads the key as it was at a point: a revision, a datetime, an age such as `"12h"`, or a tag."""
+        return run_call(lambda stop: Keys(self._context, stop, timeout).get(key, given('at', at)))
 
     def put(self, key: str, value: object, *, if_revision: int = OMITTED, guard: Lock = OMITTED,
             session: Session = OMITTED, content_type: str | None = None, author: str | None = None,
@@ -189,20 +192,65 @@ class Gavel:
         return run_call(lambda stop: Keys(self._context, stop, timeout).transact(
             conditions, then, otherwise, options))
 
-    def entries(self, prefix: str = '') -> Iterator[Entry]:
-        """Yields all keys with the prefix, at a single revision. They are fetched in pages."""
+    def entries(self, prefix: str = '', *, at: Point = OMITTED) -> Iterator[Entry]:
+        """Yields all keys with the prefix, at a single revision. They are fetched in pages.
+
+        `at` is a point, as for get()."""
         stop = Stop()
-        return Steps(Pages(prefix, functools.partial(self._context.members.call, stop=stop)).next, stop)
+        send = functools.partial(self._context.members.call, stop=stop)
+        return Steps(Pages(prefix, send, given('at', at)).next, stop)
+
+    def apply(self, prefix: str, values: Mapping[str, object], *, prune: bool = False, dry_run: bool = False,
+              if_as_at: Point = OMITTED, guard: Lock = OMITTED, author: str | None = None,
+              reason: str | None = None, timeout: float | None = None) -> Applied:
+        """Writes the differences between `values` and a prefix that ends in `/`, at a single revision.
+
+        It takes up to 10,000 keys and 16 MiB. The names are relative to the prefix. Values other than bytes
+        and str are encoded as JSON; for those two, a name's extension chooses the content type.
+
+        - `prune`: deletes the other keys with the prefix, except ephemeral ones.
+        - `dry_run`: makes every check, and changes nothing.
+        - `if_as_at`: raises Conflict if the prefix has changed since this point.
+
+        The other options are as for put()."""
+        options = _write_options(OMITTED, guard, author, reason)
+        return run_call(lambda stop: Deployments(self._context, stop, timeout).apply(
+            prefix, values, prune, dry_run, given('if_as_at', if_as_at), options))
+
+    def rollback(self, name: str, to: Point, *, guard: Lock = OMITTED, author: str | None = None,
+                 reason: str | None = None, timeout: float | None = None) -> int:
+        """Restores a key, or all keys with a prefix that ends in `/`, to their state at a point.
+
+        It writes one new revision, and returns it. The options are as for put()."""
+        options = _write_options(OMITTED, guard, author, reason)
+        return run_call(lambda stop: Deployments(self._context, stop, timeout).rollback(name, to, options))
+
+    def set_tag(self, name: str, prefix: str, *, at: Point = OMITTED, replace: bool = False,
+                author: str | None = None, reason: str | None = None, timeout: float | None = None) -> Tag:
+        """Tags the current state of a prefix that ends in `/`, or its state at the point `at`.
+
+        Without `replace`, it fails with `tag-exists` if the prefix has a tag of this name."""
+        return run_call(lambda stop: Deployments(self._context, stop, timeout).set_tag(
+            name, prefix, given('at', at), replace, WriteOptions(author=author, reason=reason)))
+
+    def tags(self, prefix: str = '', *, timeout: float | None = None) -> list[Tag]:
+        """Returns the tags of a prefix, and of the prefixes above and below it, newest revision first."""
+        return run_call(lambda stop: Deployments(self._context, stop, timeout).tags(prefix))
+
+    def delete_tag(self, name: str, prefix: str, *, timeout: float | None = None) -> bool:
+        """Deletes a tag. Returns False if it did not exist."""
+        return run_call(lambda stop: Deployments(self._context, stop, timeout).delete_tag(name, prefix))
 
     def history(self, key: str, *, limit: int | None = None) -> list[KeyChange]:
         """Returns the retained changes of a key, newest first."""
         return run_call(lambda stop: Keys(self._context, stop).history(key, limit))
 
-    def watch(self, prefix: str = '', *, since: str | None = None, on_contact: OnContact | None = None,
+    def watch(self, prefix: str = '', *, since: Point | None = None, on_contact: OnContact | None = None,
               stop: threading.Event | None = None) -> Iterator[Reset | Revision]:
         """Yields a Reset and a snapshot, then each change exactly once, reconnecting as needed.
 
-        - `since`: the `position` of a Revision, from which an earlier watch is resumed.
+        - `since`: the `position` of a Revision, from which an earlier watch is resumed, or a point, as for
+          get(). The changes after it are yielded without a snapshot, if they are still retained.
         - `on_contact(connected, error)`: runs on the iterating thread, with False when no member has
           responded for 2 s, and with True when one does again.
         - `stop`: setting this event ends the iteration."""

@@ -70,6 +70,48 @@ class Outcome:
 
 
 @dataclass(frozen=True)
+class Applied:
+    """Holds the result of apply()."""
+    revision: int
+    """The revision of the deployment. After a dry run, pass it as `if_as_at`."""
+    previous_revision: int
+    """A rollback to this revision undoes the deployment. It equals `revision` if nothing was written."""
+    created: int
+    """The number of new keys."""
+    changed: int
+    """The number of keys that got another value."""
+    deleted: int
+    """The number of keys that were pruned."""
+    unchanged: int
+    """The number of keys that already had their value."""
+    changes: dict[str, str] | None
+    """Maps full keys to `created`, `changed` or `deleted`. It can be None if the request was retried."""
+
+
+@dataclass(frozen=True)
+class Tag:
+    """Names the state of a prefix at one revision, and keeps its values."""
+    name: str
+    """The tag's name."""
+    prefix: str
+    """The prefix to which it belongs."""
+    revision: int
+    """The revision of the state."""
+    keys: int
+    """The number of keys that it keeps."""
+    bytes: int
+    """The size of those keys."""
+    time: datetime
+    """When the tag was set."""
+    author: str
+    """The author that the caller gave. It is not verified."""
+    reason: str
+    """The reason that the caller gave."""
+    identity: str | None
+    """The authenticated caller, if access control was enabled."""
+
+
+@dataclass(frozen=True)
 class KeyChange:
     """Describes one change in a key's history."""
     revision: int

@@ -10,18 +10,19 @@ from datetime import datetime
 from typing import Any
 from urllib.parse import quote
 
-from .arguments import validate_flag, validate_seconds
+from .arguments import Point, point_text, validate_flag, validate_seconds
 from .config import Entry, KeyChange, Outcome, encoded, entry_of
 from .connection import Answer
 from .context import Context
 from .errors import GavelError
 from .hold import Hold
 from .members import PATIENCE
-from .request import Request
+from .request import ATTEMPT, Request
 from .scheduling import Stop
 
 Parts = Sequence[Mapping[str, Any]]
 HISTORY_PAGE = 1000
+SECONDS_PER_MIB = 1  # A large request gets this much more time to be sent and committed.
 
 
 def key_target(key: str) -> str:
@@ -73,8 +74,10 @@ class Keys:
         self._context, self._stop = context, stop
         self._deadline = math.inf if timeout is None else time.monotonic() + timeout
 
-    async def get(self, key: str) -> Entry | None:
+    async def get(self, key: str, at: Point | None = None) -> Entry | None:
         try:
+            if at is not None:
+                return await self._get_at(key, at)
             return entry_from(key, await self.read(key_target(key), may_batch=True))
         except GavelError as error:
             if error.code == 'key-not-found':
@@ -148,8 +151,8 @@ class Keys:
         request = Request('GET', target, deadline=self._deadline, may_batch=may_batch)
         return await self._context.members.call(request, self._patience(), stop=self._stop)
 
-    async def _get_at(self, key: str, revision: int) -> Entry:
-        return entry_from(key, await self.read(f'{key_target(key)}?revision={revision}'))
+    async def _get_at(self, key: str, at: Point) -> Entry:
+        return entry_from(key, await self.read(f'{key_target(key)}?revision={quote(point_text(at))}'))
 
     async def _past_value(self, key: str, item: Mapping[str, Any]) -> bytes | None:
         if item['kind'] == 'delete':
@@ -178,8 +181,10 @@ class Keys:
             request.headers['Gavel-Lock'] = guard.guard()
             if len(guard.names) > 1:
                 request.headers['If-Locks-Held'] = str(len(guard.names))
+        extra = (len(request.body or b'') >> 20) * SECONDS_PER_MIB
         with guard.heeding_refusals() if guard else contextlib.nullcontext():
-            return (await self._context.sequencer.write(request, self._patience(), stop=self._stop)).json()
+            return (await self._context.sequencer.write(request, self._patience(extra), ATTEMPT + extra,
+                                                        self._stop)).json()
 
-    def _patience(self) -> float:
-        return PATIENCE if self._deadline == math.inf else self._deadline - time.monotonic()
+    def _patience(self, extra: float = 0) -> float:
+        return PATIENCE + extra if self._deadline == math.inf else self._deadline - time.monotonic()

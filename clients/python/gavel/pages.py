@@ -4,6 +4,7 @@ import re
 from collections.abc import Awaitable, Callable
 from urllib.parse import quote, unquote
 
+from .arguments import Point, point_text
 from .config import Entry, entry_of
 from .connection import Answer
 from .request import Request
@@ -38,10 +39,13 @@ class _Page:
 class Pages:
     """Reads all pages at one revision. It decodes each while the member prepares the next."""
 
-    def __init__(self, prefix: str, send: Callable[[Request], Awaitable[Answer]]) -> None:
+    def __init__(self, prefix: str, send: Callable[[Request], Awaitable[Answer]],
+                 at: Point | None = None) -> None:
         self.revision = 0
         self._target, self._send = f'/v1/config?prefix={quote(prefix)}&values=base64&limit=1000', send
-        self._request: Request | None = Request('GET', self._target, headers=dict(_MINIMAL))
+        # Later pages have the revision in their cursor. An age or a tag could mean another one by then.
+        point = '' if at is None else f'&revision={quote(point_text(at))}'
+        self._request: Request | None = Request('GET', self._target + point, headers=dict(_MINIMAL))
         self._page: _Page | None = None  # This has been received, but not returned.
 
     async def next(self) -> list[Entry] | None:

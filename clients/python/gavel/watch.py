@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import quote
 
+from .arguments import Point, point_text
 from .clock import duration
 from .config import Change, Entry, Reset, Revision, entry_of
 from .connection import Answer
@@ -38,7 +39,7 @@ class Watch:
     _IS_KEY = False
     _joined: tuple[Feed, Subscription] | None = None
 
-    def __init__(self, context: Context, name: str, stop: Stop, *, since: str | None = None,
+    def __init__(self, context: Context, name: str, stop: Stop, *, since: Point | None = None,
                  on_contact: OnContact | None = None, patience: float = PATIENCE,
                  is_for_cache: bool = False, logs_outages: bool = True) -> None:
         """`patience` limits the first request, so that a wrong address does not look like an idle watch.
@@ -46,7 +47,7 @@ class Watch:
         A cache needs the rights for its whole prefix."""
         self.poller = Poller(context, name, stop, on_contact, logs_outages)
         self._context, self._name, self._stop, self._is_for_cache = context, name, stop, is_for_cache
-        self._position, self._reason = since, 'start'
+        self._position, self._reason = None if since is None else point_text(since), 'start'
         self._patience = patience
         self._is_current = self._may_join = False
 

@@ -2,7 +2,8 @@
 
 A driver reads orders from its standard input and writes events, one JSON object per line. An event has the
 `id` of the order that caused it. Orders with different ids run concurrently. Times are in seconds, and values
-are in base64. An `entry` is {key, value, content_type, revision}.
+are in base64. An `entry` is {key, value, content_type, revision}. A point is a revision, a text, or {ms}
+since 1970. A `tag` is {name, prefix, revision, keys, author, reason, ms}.
 
 An `error` is "lost", "timeout", "cancelled", "conflict", "unavailable", "own", or else the error's code. It
 comes with `message`, and with `code`, which is the library's own. A driver whose client cannot be constructed
@@ -36,13 +37,20 @@ observe: name                                           leader: entry?. ended: e
 register: key, value, ttl                               registered: registered, at first true. ended: error?
 update: registration (its id), value                    done: error?
 registered: registration                                done: registered
-get: key                                                done: entry?
+get: key, at?                                           done: entry?
 put: key, value, content_type?, if_revision?, session?  done: revision or error
 delete: key, if_revision?, recursive?                   done: existed or error
 swap: key, old, new. A transaction: if the value is     done: succeeded, entry (of a get in either branch,
   old, put new                                            after the put)
   put, delete and swap also take author? and reason?
-entries: prefix                                         done: entries
+entries: prefix, at?                                    done: entries
+apply: prefix, values {name: value}, prune?, dry_run?,  done: revision, previous_revision, changes {key:
+  if_as_at?, hold? (with `lead`; it is the guard)         kind}, counts [created, changed, deleted, unchanged]
+rollback: name, to                                      done: revision
+set_tag: name, prefix, at?, replace?                    done: tags [tag]
+  apply and set_tag also take author? and reason?
+tags: prefix                                            done: tags
+delete_tag: name, prefix                                done: existed
 history: key, limit?                                    done: changes [{revision, value?, author, reason}]
 watch: prefix, since?                                   reset: reason. revision: number, position?, changes
                                                           [{key, value?}]. contact: connected

@@ -42,6 +42,12 @@ await Promise.all([registration.update('other'), gavel.lead('web/leader', 'me', 
 for await (const leader of gavel.observe('web/leader', {signal})) console.log(leader?.text(), session.lost);
 console.log((await gavel.inspectLock('deploy')).holders[0].token, (await gavel.history('app/a'))[0].time.getTime());
 
+const plan = await gavel.apply('app/', {'db.json': {port: 5432}, motd: 'hello'}, {prune: true, dryRun: true});
+const applied = await gavel.apply('app/', new Map([['motd', 'hello']]), {ifAsAt: plan.revision, guard: lock});
+const tag = await gavel.setTag('v1', 'app/', {at: applied.previousRevision, replace: true});
+console.log(applied.changes?.get('app/motd'), await gavel.get('app/motd', {at: tag.time}), await gavel.rollback('app/', 'v1'));
+for (const {name, prefix} of await gavel.tags()) await gavel.deleteTag(name, prefix);
+
 // @ts-expect-error Only a leader has a value.
 await lock.proclaim('me');
 // @ts-expect-error A time is a number.

@@ -10,7 +10,7 @@ import {setTimeout as pause} from 'node:timers/promises';
 import {Conflict, Gavel, GavelError, LockLost, LockTimeout, Unavailable}
     from '../../../../clients/javascript/src/node/index.js';
 
-/** @import {Cache, Change, Entry, Leadership, Lock, Registration, Session} from '../../../../clients/javascript/index.js' */
+/** @import {Cache, Change, Entry, Leadership, Lock, Registration, Session, Tag} from '../../../../clients/javascript/index.js' */
 /** @typedef {Record<string, any>} Order */
 
 class Own extends Error {}
@@ -75,6 +75,17 @@ function shownChanges(changes) {
 /** Returns the options that all writes have. @param {Order} order */
 function ofWrite({author, reason, if_revision: ifRevision}) {
     return {author, reason, ...(ifRevision !== undefined && {ifRevision})};
+}
+
+/** Returns an option with a point, if one is given. @param {string} name @param {any} point */
+function ofPoint(name, point) {
+    return point === undefined ? {} : {[name]: point.ms ? new Date(point.ms) : point};
+}
+
+/** @param {Tag[]} tags */
+function shownTags(tags) {
+    return {tags: tags.map(({name, prefix, revision, keys, author, reason, time}) =>
+        ({name, prefix, revision, keys, author, reason, ms: time.getTime()}))};
 }
 
 /** @template T @param {Map<string, T>} all @param {string} id */
@@ -194,15 +205,29 @@ const brief = {
     async block({seconds}) {
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms(seconds));
     },
-    get: async ({key}) => ({entry: shown(await client.get(key))}),
+    get: async ({key, at}) => ({entry: shown(await client.get(key, ofPoint('at', at)))}),
     put: async (order) => ({revision: await client.put(order.key, bytes(order.value), {
         ...ofWrite(order), contentType: order.content_type, ...(order.session && {session: sessions.get(order.session)})})}),
     delete: async (order) => ({existed: await client.delete(order.key, {...ofWrite(order), recursive: order.recursive})}),
-    async entries({prefix}) {
+    async entries({prefix, at}) {
         const entries = [];
-        for await (const entry of client.entries(prefix)) entries.push(shown(entry));
+        for await (const entry of client.entries(prefix, ofPoint('at', at))) entries.push(shown(entry));
         return {entries};
     },
+    async apply(order) {
+        const values = new Map(Object.entries(order.values).map(([name, value]) => [name, bytes(value)]));
+        const done = await client.apply(order.prefix, values, {
+            ...ofWrite(order), ...ofPoint('ifAsAt', order.if_as_at), prune: order.prune, dryRun: order.dry_run,
+            ...(order.hold && {guard: named(terms, order.hold)})});
+        return {revision: done.revision, previous_revision: done.previousRevision,
+                changes: done.changes && Object.fromEntries(done.changes),
+                counts: [done.created, done.changed, done.deleted, done.unchanged]};
+    },
+    rollback: async ({name, to}) => ({revision: await client.rollback(name, ofPoint('to', to).to)}),
+    set_tag: async ({name, prefix, at, replace, author, reason}) =>
+        shownTags([await client.setTag(name, prefix, {...ofPoint('at', at), replace, author, reason})]),
+    tags: async ({prefix}) => shownTags(await client.tags(prefix)),
+    delete_tag: async ({name, prefix}) => ({existed: await client.deleteTag(name, prefix)}),
     async swap({key, old, new: value, author, reason}) {
         const get = {get: {key}}, put = {put: {key, value: bytes(value)}};
         const {succeeded, got} = await client.transact([{key, value: bytes(old)}], [put, get], [get], {author, reason});

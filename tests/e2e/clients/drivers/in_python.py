@@ -11,6 +11,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from gavel import Conflict, Entry, Gavel, GavelError, Lock, LockLost, Reset, Unavailable
@@ -19,6 +20,7 @@ Order = dict[str, Any]
 ERRORS = {LockLost: 'lost', TimeoutError: 'timeout', Conflict: 'conflict', Unavailable: 'unavailable',
           ZeroDivisionError: 'own'}
 BLOCK_ORDERS = ('check', 'confirm', 'guarded', 'leave', 'fail')
+EPOCH, MILLISECOND = datetime.fromtimestamp(0, UTC), timedelta(milliseconds=1)
 slept = 0.0
 printing = threading.Lock()
 # This maps the id of an order to the session, lock, cache or registration that it opened.
@@ -115,12 +117,27 @@ def shown_history(changes: list[Any]) -> Order:
                          **({} if each.value is None else {'value': b64(each.value)})} for each in changes]}
 
 
+def points(order: Order, *names: str) -> Order:
+    return {name: EPOCH + point['ms'] * MILLISECOND if isinstance(point, dict) else point
+            for name, point in given(order, *names).items()}
+
+
+def shown_applied(done: Any) -> Order:
+    return {'revision': done.revision, 'previous_revision': done.previous_revision, 'changes': done.changes,
+            'counts': [done.created, done.changed, done.deleted, done.unchanged]}
+
+
+def shown_tags(tags: list[Any]) -> Order:
+    return {'tags': [{**given(vars(each), 'name', 'prefix', 'revision', 'keys', 'author', 'reason'),
+                      'ms': (each.time - EPOCH) // MILLISECOND} for each in tags]}
+
+
 def call_of(client: Any, order: Order) -> tuple[Any, Callable[[Any], Order]]:
     """Makes the call of an order. Returns its result, which may be awaitable, and what describes it."""
     key, notes = order.get('key', ''), given(order, 'author', 'reason')
     match order['do']:
         case 'get':
-            return client.get(key), with_entry
+            return client.get(key, **points(order, 'at')), with_entry
         case 'put':
             owner = {'session': opened[order['session']]} if order.get('session') else {}
             return client.put(key, base64.b64decode(order['value']), **notes,
@@ -130,7 +147,22 @@ def call_of(client: Any, order: Order) -> tuple[Any, Callable[[Any], Order]]:
             options = given(order, 'if_revision', 'recursive')
             return client.delete(key, **notes, **options), lambda done: {'existed': done}
         case 'entries':
-            return client.entries(order['prefix']), lambda done: {'entries': [shown(each) for each in done]}
+            return client.entries(order['prefix'], **points(order, 'at')), lambda done: {
+                'entries': [shown(each) for each in done]}
+        case 'apply':
+            values = {name: base64.b64decode(value) for name, value in order['values'].items()}
+            guard = {'guard': opened[order['hold']]} if 'hold' in order else {}
+            return client.apply(order['prefix'], values, **notes, **guard, **points(order, 'if_as_at'),
+                                **given(order, 'prune', 'dry_run')), shown_applied
+        case 'rollback':
+            return client.rollback(order['name'], **points(order, 'to')), lambda done: {'revision': done}
+        case 'set_tag':
+            return client.set_tag(order['name'], order['prefix'], **notes, **points(order, 'at'),
+                                  **given(order, 'replace')), lambda done: shown_tags([done])
+        case 'tags':
+            return client.tags(order['prefix']), shown_tags
+        case 'delete_tag':
+            return client.delete_tag(order['name'], order['prefix']), lambda done: {'existed': done}
         case 'swap':
             get, put = {'get': {'key': key}}, {'put': {'key': key, 'value': base64.b64decode(order['new'])}}
             condition = {'key': key, 'value': base64.b64decode(order['old'])}

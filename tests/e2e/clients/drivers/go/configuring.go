@@ -56,6 +56,9 @@ func (o order) writeOptions() []gavel.WriteOption {
 	if o.Session != "" {
 		options = append(options, gavel.Ephemeral(find[gavel.Session](o.Session)))
 	}
+	if o.Hold != "" {
+		options = append(options, gavel.Guard(find[gavel.Lock](o.Hold)))
+	}
 	return options
 }
 
@@ -96,7 +99,25 @@ func (o order) obey(ctx context.Context) (fields, error) {
 		return nil, find[gavel.Lock](o.Hold).Proclaim(ctx, o.Value)
 	case "leader":
 		return shownIfFound(client.Leader(ctx, o.Name))
+	case "apply":
+		return o.apply(ctx)
+	case "rollback":
+		revision, err := client.Rollback(ctx, o.Name, o.To.Point)
+		return fields{"revision": revision}, err
+	case "set_tag":
+		wanted := gavel.NewTag{Name: o.Name, Prefix: o.Prefix, At: o.At.Point, Replace: o.Replace}
+		tag, err := client.SetTag(ctx, wanted, o.writeOptions()...)
+		return shownTags(tag), err
+	case "tags":
+		tags, err := client.Tags(ctx, o.Prefix)
+		return shownTags(tags...), err
+	case "delete_tag":
+		existed, err := client.DeleteTag(ctx, o.Name, o.Prefix)
+		return fields{"existed": existed}, err
 	case "get":
+		if o.At.Point != "" {
+			return shownIfFound(client.GetAt(ctx, o.Key, o.At.Point))
+		}
 		return shownIfFound(client.Get(ctx, o.Key))
 	case "put":
 		revision, err := client.Put(ctx, o.Key, o.value(), o.writeOptions()...)
@@ -106,8 +127,11 @@ func (o order) obey(ctx context.Context) (fields, error) {
 		return fields{"existed": existed}, err
 	case "entries":
 		var last error
-		entries := []fields{}
-		client.Entries(ctx, o.Prefix)(func(entry gavel.Entry, err error) bool {
+		entries, each := []fields{}, client.Entries(ctx, o.Prefix)
+		if o.At.Point != "" {
+			each = client.EntriesAt(ctx, o.Prefix, o.At.Point)
+		}
+		each(func(entry gavel.Entry, err error) bool {
 			entries, last = append(entries, shown(entry)), err
 			return true
 		})

@@ -38,7 +38,11 @@ type order struct {
 	OnLost                            string   `json:"on_lost"`
 	ContentType                       string   `json:"content_type"`
 	IfRevision                        *int64   `json:"if_revision"`
-	Recursive                         bool
+	Recursive, Prune, Replace         bool
+	DryRun                            bool `json:"dry_run"`
+	Values                            map[string][]byte
+	At, To                            point
+	IfAsAt                            point `json:"if_as_at"`
 
 	inbox chan string
 }
