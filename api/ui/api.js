@@ -10,14 +10,15 @@ const readMs = 8000;
 export const writeMs = 15000;  // A member times out after ten seconds.
 
 export class Problem extends Error {
-    /** @param {{status?: number, code?: string, detail?: string, title?: string, violations?: {pointer: string, reason: string}[], revision?: number, retained_ms?: number}} body */
-    constructor({status = 0, code = 'no-answer', detail, title, violations = [], revision = 0, retained_ms: retainedMs = 0}) {
+    /** @param {{status?: number, code?: string, detail?: string, title?: string, violations?: {pointer: string, reason: string}[], revision?: number, retained_ms?: number, blocking_keys?: string[]}} body */
+    constructor({status = 0, code = 'no-answer', detail, title, violations = [], revision = 0, retained_ms: retainedMs = 0, blocking_keys: blockingKeys = []}) {
         super(detail || title || `${location.host} is not responding`);
         this.status = status;
         this.code = code;
         this.violations = violations;
         this.revision = revision;
         this.retainedMs = retainedMs;
+        this.blockingKeys = blockingKeys;
     }
 
     // A denial starts with the identity's name, which is case-sensitive.
@@ -38,6 +39,13 @@ export const orNull = (...statuses) => (/** @type {unknown} */ error) => {
     if (statuses.includes(asProblem(error).status)) return null;
     throw error;
 };
+
+/** A `catch` handler that returns a refusal, for a view that shows it in place. The main loop handles outages and sign-in. @param {unknown} error */
+export function orProblem(error) {
+    const problem = asProblem(error);
+    if (problem.isRetryable || problem.status === 401) throw problem;
+    return problem;
+}
 
 /**
  * The value lasts until the tab is closed. If the browser blocks storage, it lasts until the page is reloaded.

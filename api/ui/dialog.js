@@ -3,7 +3,7 @@
 import {signedIn} from './api.js';
 import {Attempt, ignoreDoubleClick} from './attempt.js';
 import {byId, h, patchChildren} from './dom.js';
-import {equivalentCommand, radio, reasonInputs} from './parts.js';
+import {equivalentCommand, ignoreEnter, radio, reasonInputs} from './parts.js';
 import {writeBlocker} from './pulse.js';
 import {focusHeading, redraw, reportOutcome} from './signals.js';
 
@@ -12,15 +12,16 @@ import {focusHeading, redraw, reportOutcome} from './signals.js';
 /**
  * The dialog's content does not change while it is open. `outdated` returns why the view's latest data
  * contradicts it, or an empty string. `execute` returns the success message. `choice` labels one of several alternatives.
- * The success message is removed once `isOutcomeCurrent` returns false.
- * @typedef {{title: string, choice?: string, effects: Child[], needsReason?: boolean, button: string,
- *     commandFor: (reason: string) => string[], outdated: (data: any) => string, isOutcomeCurrent?: (data: any) => boolean,
- *     execute: (reason: string, headers: Record<string, string>) => Promise<Child>}} Action
+ * The success message is removed once `isOutcomeCurrent` returns false. `field` asks for one more text, which is passed on as `typed`.
+ * @typedef {{title: string, choice?: string, effects: Child[], needsReason?: boolean, isWithoutReason?: boolean, button: string,
+ *     field?: {label: string, pattern: string, hint: string},
+ *     commandFor: (reason: string, typed: string) => string[], outdated: (data: any) => string, isOutcomeCurrent?: (data: any) => boolean,
+ *     execute: (reason: string, headers: Record<string, string>, typed: string) => Promise<Child>}} Action
  */
 
 const dialog = /** @type {HTMLDialogElement} */ (byId('dialog'));
 
-/** @type {{alternatives: Action[], action: Action, reason: string, attempt: Attempt} | null} */
+/** @type {{alternatives: Action[], action: Action, reason: string, typed: string, attempt: Attempt} | null} */
 let form = null;
 
 // The typed reason is kept if the dialog is outdated, or is closed by something other than the user.
@@ -32,7 +33,7 @@ const ownerOf = (action) => `${signedIn.get()} ${action.title}`;
 async function submit() {
     if (!form || form.attempt.isBusy) return;
     const submitted = form;
-    const running = submitted.attempt.run((headers) => submitted.action.execute(submitted.reason, headers));
+    const running = submitted.attempt.run((headers) => submitted.action.execute(submitted.reason, headers, submitted.typed));
     redraw();
     const message = await running;
     if (message && form === submitted) dialog.close();
@@ -53,6 +54,18 @@ function choices(shown) {
         shown.alternatives.map((each) => radio('method', each.choice ?? '', each === shown.action, () => choose(each), shown.attempt.isLocked)));
 }
 
+/** @param {NonNullable<typeof form>} shown */
+function fieldInput(shown) {
+    const {field} = shown.action;
+    const oninput = (/** @type {{target: HTMLInputElement}} */ {target}) => {
+        shown.typed = target.value;
+        redraw();
+    };
+    return field && h('p', {class: 'pair', onkeydown: ignoreEnter}, h('label', null, field.label, h('input', {
+        name: 'typed', value: shown.typed, required: true, pattern: field.pattern, title: field.hint, readonly: shown.attempt.isLocked,
+        autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', oninput}), field.hint));
+}
+
 /** @param {unknown} data */
 export function drawDialog(data) {
     if (!form) return;
@@ -68,8 +81,9 @@ export function drawDialog(data) {
         h('h2', {id: 'dialog-title'}, action.title),
         form.alternatives.length > 1 && choices(form),
         h('ul', {class: 'effects'}, action.effects.filter(Boolean).map((each) => h('li', null, each instanceof Node ? each.cloneNode(true) : each))),
-        reasonInputs(form, Boolean(action.needsReason), attempt.isLocked),
-        equivalentCommand(action.commandFor(reason)),
+        fieldInput(form),
+        !action.isWithoutReason && reasonInputs(form, Boolean(action.needsReason), attempt.isLocked),
+        equivalentCommand(action.commandFor(reason, form.typed)),
         h('footer', null, h('p', {class: 'acts'},
             h('button', {type: 'button', onclick: () => dialog.close()}, attempt.isLocked ? 'Close' : 'Cancel'),
             h('button', {class: 'danger', disabled: Boolean(blocker), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick}, action.button)),
@@ -80,11 +94,11 @@ export function drawDialog(data) {
 export function confirmAction(...actions) {
     // Each render consumes its nodes, so the effects are wrapped in nodes that can be cloned.
     const alternatives = actions.map((action) => ({...action, effects: action.effects.map((each) => each && h('div', null, each))}));
-    form = {alternatives, action: alternatives[0], reason: draft.owner === ownerOf(actions[0]) ? draft.reason : '', attempt: new Attempt()};
+    form = {alternatives, action: alternatives[0], reason: draft.owner === ownerOf(actions[0]) ? draft.reason : '', typed: '', attempt: new Attempt()};
     dialog.replaceChildren();
     redraw();
     dialog.showModal();
-    /** @type {HTMLElement} */ (dialog.querySelector('[name=reason]')).focus({preventScroll: true});
+    /** @type {HTMLElement} */ (dialog.querySelector('.pair input, footer button')).focus({preventScroll: true});
 }
 
 export function closeDialog() {

@@ -31,11 +31,11 @@ function highlight(text, other) {
     return [characters.slice(0, start).join(''), h('mark', null, characters.slice(start, characters.length - end).join('')), characters.slice(characters.length - end).join('')];
 }
 
-/** @param {string | null} before @param {string} after */
+/** @param {string | null} before @param {string | null} after */
 function renderLines(before, after) {
     // A CR is shown unless all lines of both end with CR LF.
-    const end = /(^|[^\r])\n/.test(before ?? '') || /(^|[^\r])\n/.test(after) ? '\n' : '\r\n';
-    const lines = compare(before?.split(end) ?? [], after.split(end));
+    const end = /(^|[^\r])\n/.test(before ?? '') || /(^|[^\r])\n/.test(after ?? '') ? '\n' : '\r\n';
+    const lines = compare(before?.split(end) ?? [], after?.split(end) ?? []);
     const pairs = pairUp(lines);
     const isNear = lines.map((_, i) => lines.slice(Math.max(0, i - contextLines), i + contextLines + 1).some(([sign]) => sign !== ' '));
     /** @param {string} kind @param {string} sign @param {string} label @param {ReturnType<typeof highlight>} text */
@@ -47,21 +47,21 @@ function renderLines(before, after) {
     }));
 }
 
-/** In one line of JSON, two small changes would look like one long change. @param {string | null} before @param {string} after */
+/** In one line of JSON, two small changes would look like one long change. @param {string | null} before @param {string | null} after */
 function renderDiff(before, after) {
     if (before === after) return h('p', {class: 'quiet'}, 'No differences.');
-    if (before === null || [before, after].some(jsonErrorIn) || [before, after].every((each) => each.trim().includes('\n'))) return renderLines(before, after);
+    if (before === null || after === null || [before, after].some(jsonErrorIn) || [before, after].every((each) => each.trim().includes('\n'))) return renderLines(before, after);
     const [from, into] = [before, after].map(indentJson);
     if (from === into || !(from + into).includes('\n')) return renderLines(before, after);
     return h('div', null, renderLines(from, into), h('p', {class: 'quiet'}, 'Formatted for comparison; the stored text is not reformatted.'));
 }
 
-/** @type {{before: string | null, after: string, node: HTMLElement}[]} */
+/** @type {{before: string | null, after: string | null, node: HTMLElement}[]} */
 let cache = [];
 
 /**
  * The result is cached, because the page renders every second and a comparison may be slow.
- * @param {string | null} before This is null if the key does not exist. @param {string} after
+ * A text is null if the key does not exist. @param {string | null} before @param {string | null} after
  */
 export function diffView(before, after) {
     const entry = cache.find((each) => each.before === before && each.after === after) ?? {before, after, node: renderDiff(before, after)};

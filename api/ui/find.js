@@ -2,16 +2,18 @@
 // so the browser reads the names and matches them itself.
 
 import {getIfAllowed, orNull} from './api.js';
+import {deletedCells, deletedColumns} from './deleted.js';
 import {byId, h} from './dom.js';
 import {lockColumns} from './locks.js';
 import {abbreviate, holdersOf, link, missingPermission, name, partialNotice, subtitle, title} from './parts.js';
 import {hrefTo} from './places.js';
+import {isAllowed} from './pulse.js';
 import {focusHeading, redraw, refresh} from './signals.js';
 import {sortableList} from './sorting.js';
 import {resetList} from './steady.js';
 import {formatAge, formatCount, formatSize, formatTime, now, pluralise} from './words.js';
 
-/** @import {Child, Claim, Item, ListedLock, Place, View} from './shapes.js' */
+/** @import {Child, Claim, DeletedKey, Item, ListedLock, Place, View} from './shapes.js' */
 /** @import {Column} from './sorting.js' */
 /**
  * `searched` is the number of names that were read, if there are more. `undecided` counts the items that may match in a part that was not read.
@@ -60,6 +62,16 @@ const keySource = {
     isMatch: (item, text) => contains(item.key, text),
     isCut: () => false,
     cells: (item) => [h('td', null, link('config', item.key)), h('td', {class: 'number few'}, formatSize(item.size)), h('td', {class: 'number date'}, formatTime(item.modified_at))],
+};
+
+/** @type {Source<DeletedKey>} */
+const deletedSource = {
+    path: 'deleted', parameters: {}, field: 'keys', heading: 'Deleted keys', noun: 'deleted key',
+    columns: deletedColumns,
+    nameOf: (item) => item.key,
+    isMatch: (item, text) => contains(item.key, text),
+    isCut: () => false,
+    cells: (item) => deletedCells(item, ''),
 };
 
 /**
@@ -130,16 +142,19 @@ function resultSection(place, {heading, noun, columns, nameOf, cells}, results) 
             : matches.length ? `${pluralise(matches.length, `matching ${noun}`)}.` : `No matching ${noun}s${isPartial || searched !== null || undecided > 0 ? ' among those searched' : ''}.`));
 }
 
-/** @type {View<{locks: Results<ListedLock> | null, keys: Results<Item> | null, time: number}>} */
+/** @type {View<{locks: Results<ListedLock> | null, keys: Results<Item> | null, deleted: Results<DeletedKey> | null, time: number}>} */
 export const findView = {
     title: (place) => `Search for ${place.name}`,
     // A search is too expensive to repeat after every change.
     watches: () => ({}),
     async load(place) {
-        const [locks, keys] = await Promise.all([search(lockSource, place.name), search(keySource, place.name)]);
-        return {locks, keys, time: now()};
+        const [locks, keys, deleted] = await Promise.all([search(lockSource, place.name), search(keySource, place.name),
+            isAllowed('config', 'read', '').then((mayReadAll) => mayReadAll ? search(deletedSource, place.name) : null)]);
+        return {locks, keys, deleted, time: now()};
     },
-    draw: (place, {locks, keys, time}) => [title('Search results for ', name(abbreviate(place.name))),
+    draw: (place, {locks, keys, deleted, time}) => [title('Search results for ', name(abbreviate(place.name))),
         h('p', {class: 'below'}, `Results as of ${formatTime(time)}. `, h('button', {class: 'plain', onclick: refresh}, 'Search again')),
-        resultSection(place, lockSource, locks), resultSection(place, keySource, keys)],
+        resultSection(place, lockSource, locks), resultSection(place, keySource, keys),
+        deleted ? (deleted.matches.length > 0 || deleted.searched !== null) && resultSection(place, deletedSource, deleted)
+            : keys && h('p', {class: 'below'}, 'Deleted keys were not searched, because you may not read all keys. Each folder lists its own.')],
 };

@@ -24,6 +24,23 @@ const prefixAt = ({name, query}) => name + (query.get('prefix') ?? '');
 /** @param {string} name */
 export const keyTitle = (name) => [breadcrumb('config', 'Configuration'), nameTitle(name, (folder) => hrefTo('config', folder))];
 
+/** Adds a missing slash, so that a typed URL for `prod` does not also cover `production`. @param {Place} place */
+export const folderAt = ({name}) => name && !name.endsWith('/') ? `${name}/` : name;
+
+/** A history needs permission on a whole folder, which the caller may have further down. @param {string} folder */
+export const subfolderLink = (folder) => h('a', {href: hrefTo('config', folder)}, 'Choose a folder that you may read');
+
+const folderViews = [['config', 'Keys'], ['history', 'History'], ['deleted', 'Deleted keys']];
+
+/**
+ * Returns the folder's name and the links to its views. `isPage` is false on a view that only belongs to the view `kind`.
+ * @param {string} folder @param {string} kind @param {boolean} isPage @param {Child} [button]
+ */
+export const folderHeading = (folder, kind, isPage, button) => [
+    h('div', {class: 'heading'}, h('div', null, folder ? [breadcrumb('config', 'Configuration'), nameTitle(folder, (parent) => hrefTo(kind, parent))] : [null, title('Configuration')]), button),
+    h('nav', {class: 'tabs', 'aria-label': 'Views of this folder'},
+        folderViews.map(([each, text]) => h('a', {href: hrefTo(each, folder), 'aria-current': each === kind && (isPage ? 'page' : 'true')}, text)))];
+
 /** @param {Place} place @param {Child} [button] @param {Child} [words] */
 const prefixField = ({name, query}, button, words) =>
     filter(query.get('prefix') ?? '', (typed) => hrefTo('config', name, {prefix: typed || undefined}), button, words);
@@ -44,7 +61,7 @@ export const folderView = {
         const {rows, button, table} = sortableList('children', columns, children, (each) => each.name, {isTruncated: Boolean(next_cursor), growsFreely: true, isPage});
         const noKeys = isPartial ? 'No keys that you may read' : 'No keys';
         return [
-            h('div', {class: 'heading'}, h('div', null, folder ? keyTitle(folder) : [null, title('Configuration')]), h('a', {class: 'button', href: hrefTo('new', folder)}, 'New key…')),
+            folderHeading(folder, 'config', true, h('a', {class: 'button', href: hrefTo('new', folder)}, 'New key…')),
             prefixField(place, button,
                 isPage ? `Showing ${formatCount(children.length)}. Type more to narrow the list.` : pluralise(children.length, 'name')),
             isPartial && partialNotice(`may read only some keys${folder && ' in this folder'}`),

@@ -1,32 +1,26 @@
-// The view at #/config/KEY shows the value and its versions, and offers a rollback.
+// The view at #/config/KEY shows the value and its versions, compares them, and offers a rollback or a restore.
 
-import {asProblem, get, getIfAllowed, orNull} from './api.js';
+import {asProblem, authorHeaders, get, getIfAllowed, orNull} from './api.js';
 import {confirmAction} from './dialog.js';
-import {diffView} from './difference.js';
 import {h} from './dom.js';
 import {beginDraft, editor} from './editor.js';
 import {keyTitle} from './folder.js';
 import {abbreviate, actionButton, authorLabel, command, definitionList, link, missingPermission, name, partialNotice, subtitle} from './parts.js';
 import {hrefTo} from './places.js';
 import {isAllowed} from './pulse.js';
+import {sendRollback} from './rollback.js';
 import {stableList} from './steady.js';
-import {deleteValue, isEditableText, putValue, readValue, valueView} from './value.js';
+import {deleteValue, isEditableText, putValue, readValue, valueDiff, valueView} from './value.js';
 import {formatSize, formatTime, gavelCommand} from './words.js';
 
 /** @import {Child, Page, Version, View} from './shapes.js' */
 /** @import {Value} from './value.js' */
 /**
- * `selected` is the version that the URL names, or a message that says why it is unavailable. `previous` is the version before it.
+ * `selected` is the version that the URL names, or a message that says why it is unavailable. `previous` is the version before it,
+ * `compared` is a second version that the URL names, and `last` is the last value of a deleted key.
  * @typedef {{key: string, current: Value | null, selected: Value | string | null, previous: Value | string | null, schema: string | undefined, mayWrite: boolean,
- *     keyHistory: Page & {changes: Version[]} | null, deletion: Version | undefined}} KeyData
+ *     compared: Value | string | null, last: Value | string | null, mayReadHistory: boolean, keyHistory: Page & {changes: Version[]} | null, deletion: Version | undefined}} KeyData
  */
-
-/** @param {Value} from @param {Value} into */
-function valueDiff(from, into) {
-    const types = from.type !== into.type && h('p', null, 'The content type changes from ', name(from.type), ' to ', name(into.type), '.');
-    if (isEditableText(from) && isEditableText(into)) return [types, diffView(from.text, into.text)];
-    return [types, h('p', null, `The size changes from ${formatSize(from.bytes.length)} to ${formatSize(into.bytes.length)}. Binary and large values are not compared.`)];
-}
 
 const keyChanged = 'The key has changed. Close this dialog and review it again.';
 
@@ -35,7 +29,7 @@ function confirmRollback(selected, {current, deletion}) {
     const {key, version, revision} = selected;
     confirmAction({
         title: `Roll back ${abbreviate(key)} to version ${version}?`,
-        effects: [current ? valueDiff(current, selected) : isEditableText(selected) && diffView(null, selected.text),
+        effects: [valueDiff(current, selected),
             `The value of version ${version} is saved as a new version. Watchers are notified immediately.`,
             `Only this key changes, and only if ${current ? 'no other client changes it first' : 'it still does not exist'}.`],
         button: `Roll back to version ${version}`,
@@ -96,10 +90,44 @@ function currentVersion(current, mayWrite) {
             actionButton('Delete…', () => confirmDeletion(current), 'delete'))];
 }
 
+/** @param {Value} last @param {Version} deletion */
+function confirmRestore(last, {revision}) {
+    const {key} = last;
+    confirmAction({
+        title: `Restore ${abbreviate(key)}?`,
+        effects: [valueDiff(null, last), 'The key is created with its last value and content type. Watchers are notified immediately.', 'Only this key changes, and only if it still does not exist.'],
+        button: 'Restore key',
+        commandFor: (reason) => gavelCommand('rollback', key, {to: revision - 1, 'if-as-at': revision, reason}),
+        outdated: (/** @type {KeyData} */ data) => !data.current && data.deletion?.revision === revision ? '' : keyChanged,
+        async execute(reason, headers) {
+            await sendRollback({key, to_revision: revision - 1, if_as_at: revision}, {...headers, ...authorHeaders(reason)});
+            return [name(abbreviate(key)), ' was restored.'];
+        },
+    });
+}
+
 /** @param {KeyData} data */
-const missingKey = ({key, deletion, mayWrite}) => [
-    h('p', {class: 'lead'}, deletion ? `This key was deleted at ${formatTime(deletion.time)}. Select a version to see an earlier value.` : 'This key does not exist, and has no history that you can read.'),
-    mayWrite ? h('p', {class: 'acts'}, actionButton('Create…', () => beginDraft(key, null), 'create')) : hint(['Cannot create it: ', missingPermission('write', 'this key')])];
+function missingKey({key, deletion, last, mayWrite, mayReadHistory}) {
+    const value = typeof last === 'string' ? null : last;
+    const obstacle = !value ? last : value.session ? 'It was an ephemeral key.' : !mayReadHistory && missingPermission('history', 'this key');
+    return [h('p', {class: 'lead'}, deletion ? `This key was deleted at ${formatTime(deletion.time)}.${value ? ' This was its last value:' : ''}` : 'This key does not exist, and has no history that you can read.'),
+        value && h('div', {class: 'last'}, valueView(value)),
+        mayWrite ? [h('p', {class: 'acts'}, deletion && value && !obstacle && actionButton('Restore…', () => confirmRestore(value, deletion), 'restore'),
+            actionButton('Create…', () => beginDraft(key, null), 'create')), obstacle && hint(['Cannot restore it: ', obstacle])]
+            : hint([`Cannot ${deletion ? 'restore' : 'create'} it: `, missingPermission('write', 'this key')])];
+}
+
+/** Returns the version that the view shows. @param {KeyData} data */
+const shownValue = ({selected, current}) => typeof selected === 'object' && selected ? selected : current;
+
+/** @param {KeyData} data */
+function comparison(data) {
+    const {compared} = data, shown = shownValue(data);
+    if (typeof compared === 'string') return h('p', {class: 'notice'}, compared);
+    if (!compared || !shown) return null;
+    const [older, newer] = [compared, shown].sort((a, b) => a.revision - b.revision);
+    return h('section', {class: 'compared'}, subtitle(`Changes from version ${older.version} to version ${newer.version}`), valueDiff(older, newer));
+}
 
 /** @param {KeyData} data */
 function body(data) {
@@ -107,18 +135,20 @@ function body(data) {
     const draft = editor(key, current, keyHistory?.changes ?? []);
     const isOld = typeof selected === 'object' && selected && selected.revision !== current?.revision;
     // The draft keeps its position, and thus its focus, when the version in the URL becomes outdated.
-    return [typeof selected === 'string' && h('p', {class: 'notice'}, `${selected} Showing the current state.`), draft,
+    return [typeof selected === 'string' && h('p', {class: 'notice'}, `${selected} Showing the current state.`), draft, comparison(data),
         isOld ? h('div', null, oldVersion(selected, data)) : !draft && h('div', null, current ? currentVersion(current, mayWrite) : missingKey(data))];
 }
 
 /** @param {KeyData} data @param {URLSearchParams} query */
-function versions({key, current, selected, keyHistory}, query) {
-    const shown = (typeof selected === 'object' && selected ? selected : current)?.revision;
+function versions(data, query) {
+    const {key, keyHistory} = data;
+    const shown = shownValue(data)?.revision;
     const {rows, button} = stableList('versions', keyHistory?.changes ?? [], (each) => String(each.revision), {keepsRows: true, growsFreely: true});
     const cursor = query.get('cursor') ?? undefined;
     return rows.length > 0 && [subtitle('Versions', button), h('ol', {class: 'versions'}, rows.map(({key: revision, item}) => h('li', {'data-key': revision},
         item.kind === 'delete' ? h('span') : h('a', {href: hrefTo('config', key, {at: revision, cursor}), 'aria-current': item.revision === shown && 'true', 'aria-label': `Version ${item.version}`}, item.version),
-        h('span', null, h('time', null, formatTime(item.time)), item.kind === 'delete' && ' deleted', ' ', authorLabel(item), item.reason && h('bdi', {class: 'why'}, item.reason))))),
+        h('span', null, h('time', null, formatTime(item.time)), item.kind === 'delete' && ' deleted', ' ', authorLabel(item), item.reason && h('bdi', {class: 'why'}, item.reason)),
+        shown && item.kind !== 'delete' && item.revision !== shown && h('a', {class: 'compare', href: hrefTo('config', key, {at: shown, with: revision, cursor}), 'aria-label': `Compare with version ${item.version}`}, 'Compare')))),
     keyHistory?.next_cursor && h('p', {class: 'below'}, h('a', {href: hrefTo('config', key, {at: query.get('at') ?? undefined, cursor: keyHistory.next_cursor})}, 'Older versions')),
     keyHistory?.isPartial && partialNotice('may read only the recent history')];
 }
@@ -135,11 +165,12 @@ export const keyView = {
     title: (place) => place.name,
     watches: (place) => ({key: place.name}),
     async load({name: key, query}) {
-        const at = query.get('at');
+        const at = query.get('at'), other = query.get('with');
         const current = await readValue(key).catch(orNull(404));
         const readHistory = (/** @type {string | undefined} */ cursor) => get('history', {key, keys_only: true, limit: 20, cursor}).catch(orNull(403, 404));
-        const [selected, keyHistory, all, mayWrite] = await Promise.all([
+        const [selected, compared, keyHistory, all, mayWrite] = await Promise.all([
             at && at !== String(current?.revision) ? readVersion(key, at) : null,
+            other ? readVersion(key, other) : null,
             readHistory(query.get('cursor') ?? undefined),
             getIfAllowed('schemas'), isAllowed('config', 'write', key)]);
         /** @type {string[]} These are sorted, so the longest matching prefix comes last. */
@@ -148,7 +179,8 @@ export const keyView = {
         const newest = (!current && query.has('cursor') ? await readHistory(undefined) : keyHistory)?.changes;
         const deletion = newest?.find((each) => each.kind === 'delete');
         const previous = typeof selected === 'object' && selected && selected.version > 1 ? await readVersion(key, String(selected.revision - 1)) : null;
-        return {key, current, selected, previous, keyHistory, deletion, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
+        const [last, mayReadHistory] = !current && deletion ? await Promise.all([readVersion(key, String(deletion.revision - 1)), isAllowed('config', 'history', key)]) : [null, false];
+        return {key, current, selected, previous, compared, last, mayReadHistory, keyHistory, deletion, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
     },
     draw({query}, data) {
         const {key, current, schema} = data;

@@ -1,6 +1,8 @@
 // The main loop selects the view for the URL, reloads it when the pulse reports a change, and renders it.
 
 import {asProblem, clearForbidden, get} from './api.js';
+import {compareView} from './compare.js';
+import {deletedView} from './deleted.js';
 import {closeDialog, drawDialog} from './dialog.js';
 import {byId, escapeInvisible, h, patchChildren} from './dom.js';
 import {findView} from './find.js';
@@ -15,11 +17,13 @@ import {overview} from './overview.js';
 import {title} from './parts.js';
 import {currentRoute} from './places.js';
 import {pulse, subscribe} from './pulse.js';
+import {rollbackView} from './rollback.js';
 import {sessionView} from './session.js';
 import {sessionsView} from './sessions.js';
 import {leaveSignIn, signIn} from './sign_in.js';
 import {announce, focusHeading, signals} from './signals.js';
 import {keepPointerPosition, resetLists} from './steady.js';
+import {timelineView} from './timeline.js';
 
 /** @import {Problem} from './api.js' */
 /** @import {Place, View} from './shapes.js' */
@@ -35,6 +39,10 @@ function viewAt({kind, name}) {
     if (kind === 'members') return memberView;
     if (kind === 'sessions') return name ? sessionView : sessionsView;
     if (kind === 'new') return newKeyView;
+    if (kind === 'history') return timelineView;
+    if (kind === 'compare') return compareView;
+    if (kind === 'rollback') return rollbackView;
+    if (kind === 'deleted') return deletedView;
     return kind === 'find' && name ? findView : overview;
 }
 

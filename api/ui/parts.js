@@ -102,7 +102,7 @@ export const missingPermission = (verb, what) => [name(pulse.access?.identity ??
 export const actionButton = (text, onclick, key = 'opener') => h('button', {onclick, disabled: Boolean(writeBlocker()), 'data-key': key}, text);
 
 /** Enter opened the form, so it must not also submit it. @param {KeyboardEvent} event */
-const ignoreEnter = (event) => event.key === 'Enter' && event.preventDefault();
+export const ignoreEnter = (event) => event.key === 'Enter' && event.preventDefault();
 
 /** @param {string} group @param {string} text @param {boolean} checked @param {() => unknown} oninput */
 export const radio = (group, text, checked, oninput, disabled = false) =>

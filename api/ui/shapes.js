@@ -33,6 +33,11 @@
  * @typedef {Note & {key: string, modified_at: string, size: number}} Item
  * @typedef {Page & {items: Item[], folders?: {prefix: string, keys?: number}[]}} KeyList
  * @typedef {Note & {kind: string, revision: number, version: number, time: string}} Version
+ * @typedef {{key: string, kind: string}} KeyChange
+ * @typedef {Note & {revision: number, time: string, puts: number, deletes: number, changes: KeyChange[]}} LogEntry
+ * @typedef {Page & {complete: boolean, complete_from: number, revisions: LogEntry[]}} Log
+ * @typedef {Note & {name: string, prefix: string, revision: number, keys: number, bytes: number, time: string}} Tag
+ * @typedef {Note & {key: string, revision: number, time: string}} DeletedKey
  * @typedef {Note & {event: string, revision: number, time?: string, key?: string, version?: number,
  *     lock?: string, token?: number, session?: string, comment?: string, name?: string, change?: string}} Change
  */

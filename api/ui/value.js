@@ -1,8 +1,10 @@
 // This module reads, writes and shows values. A value stays bytes and is never parsed and serialised again.
 
 import {authorHeaders, decodeHeader, encodeHeader, getBytes, pathOf, send} from './api.js';
+import {diffView} from './difference.js';
 import {h} from './dom.js';
 import {indentJson, isJsonType} from './json.js';
+import {name} from './parts.js';
 import {redraw} from './signals.js';
 import {formatSize} from './words.js';
 
@@ -53,6 +55,15 @@ export const deleteValue = ({key, revision}, reason, fields) => send('DELETE', p
 
 /** Only such a value is shown by default, compared and edited. @param {Value} value @returns {value is TextValue} */
 export const isEditableText = (value) => value.text !== null && value.bytes.length <= plainMax;
+
+/** A value is null if the key does not exist. @param {Value | null} from @param {Value | null} into */
+export function valueDiff(from, into) {
+    const types = from && into && from.type !== into.type && h('p', null, 'The content type changes from ', name(from.type), ' to ', name(into.type), '.');
+    const values = [from, into].filter((each) => each !== null);
+    if (values.every(isEditableText)) return [types, diffView(from?.text ?? null, into?.text ?? null)];
+    const [first, second] = values.map((each) => formatSize(each.bytes.length));
+    return [types, h('p', null, second ? `The size changes from ${first} to ${second}.` : `The value has ${first}.`, ' Binary and large values are not compared.')];
+}
 
 /** @param {Uint8Array} bytes */
 const hexDump = (bytes) => Array.from({length: Math.ceil(bytes.length / 16)}, (_, i) => {

@@ -43,6 +43,13 @@ export function formatTime(time) {
     return at.day === today.day && at.month === today.month ? hour : `${at.day} ${at.month} ${hour}`;
 }
 
+/** Converts a time such as "2027-01-08 22:00" from the displayed time zone. Other text is returned as it is. @param {string} text */
+export function toRfc3339(text) {
+    const match = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d)?))?$/.exec(text);
+    const time = match ? Date.parse(`${match[1]}T${match[2] ?? '00:00'}${utc ? 'Z' : ''}`) : NaN;
+    return Number.isNaN(time) ? text : new Date(time).toISOString().replace('.000', '');
+}
+
 /** Returns a text with at most two units, such as "2 h 14 min". @param {number} ms */
 export function formatDuration(ms) {
     const s = Math.max(0, Math.floor(ms / 1000));
@@ -91,12 +98,12 @@ function shellQuote(text) {
 }
 
 /**
- * Returns the words of a `gavel` command. Options that are empty or false are omitted.
- * @param {string} verb @param {string | string[]} operands @param {Record<string, string | number | boolean>} [options]
+ * Returns the words of a `gavel` command. Options that are empty or false are omitted, and an array repeats its option.
+ * @param {string} verb @param {string | string[]} operands @param {Record<string, string | number | boolean | string[]>} [options]
  */
 export function gavelCommand(verb, operands, options = {}) {
-    const flags = Object.entries(options).filter(([, value]) => value !== '' && value !== false).map(([option, value]) =>
-        value === true ? `--${option}` : `--${option}${String(value).startsWith('-') ? '=' : ' '}${shellQuote(String(value))}`);
+    const flags = Object.entries(options).flatMap(([option, values]) => [values].flat().filter((value) => value !== '' && value !== false).map((value) =>
+        value === true ? `--${option}` : `--${option}${String(value).startsWith('-') ? '=' : ' '}${shellQuote(String(value))}`));
     const texts = [operands].flat();
     const words = texts.map(shellQuote);
     return ['gavel', verb, ...texts.some((each) => each.startsWith('-')) ? [...flags, '--', ...words] : [...words, ...flags]];
