@@ -31,6 +31,12 @@ public:
 
     void prefetch(std::span<const std::string_view> keys) const { index_.prefetch(keys); }
 
+    // These two serve the queries of prefix_log.h and time_search.h.
+    const Segments& segments() const { return segments_; }
+    Ptr<KeyValue> value_written_by(const LogRecord& put) const {
+        return reader_.value_written_by(put);
+    }
+
     void expire(Step& step) override;
     void on_replaced(Step& step, const Ptr<KeyValue>& value, bool is_deleted) override;
     void add(Step& step, const std::vector<Event>& events) override;

@@ -21,10 +21,10 @@ public:
 
     ChangePage changes_after(Revision after, Selectors selectors, PageSize size);
     void visit_notable(Revision after, Selectors selectors, const EventVisitor& visit) const;
+    Ptr<KeyValue> value_written_by(const LogRecord& put) const;
     void clear_cache();
 
 private:
-    Ptr<KeyValue> value_written_by(const LogRecord& put) const;
     std::optional<Event> read_event(const LogRecord& record) const;
     Ptr<Change> read_change(Revision revision) const;
     Ptr<Change> cached_change(Revision revision);

@@ -289,4 +289,14 @@ std::string_view name_in(const char* record) {
     return {record, size};
 }
 
+TimeMs time_in(std::string_view record) {
+    const std::string_view name = name_in(record.data());
+    const char* at = name.data() + name.size();
+    const char* const end = record.data() + record.size();
+    constexpr int numbers_before_time = 4;  // See visit_record_fields().
+    for (int skipped = 0; skipped < numbers_before_time; ++skipped)
+        protozero::skip_varint(&at, end);
+    return static_cast<TimeMs>(protozero::decode_varint(&at, end));
+}
+
 }  // namespace gavel::statemachine

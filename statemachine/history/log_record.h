@@ -76,5 +76,7 @@ std::string_view encode(const LogRecord& record, std::string& buffer);
 std::optional<LogRecord> take_record(std::string_view& bytes);
 // Reads only the name of the valid record that starts there.
 std::string_view name_in(const char* record);
+// The same for its time, which is 0 in an unlisted put.
+TimeMs time_in(std::string_view record);
 
 }  // namespace gavel::statemachine

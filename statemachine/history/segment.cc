@@ -36,7 +36,17 @@ void Segment::seal() {
         entries_, {}, [this](const Entry& entry) { return subject_of(entry); });
     lowest_ = static_cast<std::uint32_t>(lowest - entries_.begin());
     highest_ = static_cast<std::uint32_t>(highest - entries_.begin());
+    time_span_ = measure_time_span();
     is_sealed_ = true;
+}
+
+Segment::TimeSpan Segment::measure_time_span() const {
+    TimeSpan span;
+    for (const Entry& entry : entries_) {
+        const TimeMs time = time_of(entry);
+        if (time != 0) span = {std::min(span.earliest, time), std::max(span.latest, time)};
+    }
+    return span;
 }
 
 void Segment::move_to_events_budget(Entry& entry) {

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -67,12 +68,22 @@ public:
     std::size_t revision_count() const { return revision_count_; }
     bool has_notable() const { return has_notable_; }
 
+    // Times may go back, so these need not belong to the first and the last record. Records without
+    // a time do not count.
+    struct TimeSpan {
+        TimeMs earliest = std::numeric_limits<TimeMs>::max();
+        TimeMs latest = std::numeric_limits<TimeMs>::min();
+    };
+    TimeSpan time_span() const { return is_sealed_ ? time_span_ : measure_time_span(); }
+    TimeMs time_of(const Entry& entry) const { return time_in(bytes_of(entry)); }
+
     // Returns the entries above the revision that a selector matches, in order. It adds about the
     // number of its searches to `effort`.
     std::vector<const Entry*> select(Revision after, Selectors selectors,
                                      std::size_t& effort) const;
 
 private:
+    TimeSpan measure_time_span() const;
     void sort_by_subject(std::size_t& effort) const;
 
     std::string_view bytes_{};
@@ -86,6 +97,7 @@ private:
     bool is_sealed_{};
     std::uint32_t lowest_{};
     std::uint32_t highest_{};
+    TimeSpan time_span_{};
     // Watches build this when they need it, so it adds no cost to writes.
     mutable std::vector<std::uint32_t> by_subject_;
 };

@@ -11,6 +11,7 @@
 #include "api/watch/position.h"
 #include "base/address.h"
 #include "base/base64.h"
+#include "base/point.h"
 #include "base/utf8.h"
 #include "cli/client/endpoint.h"
 #include "cli/command_failure.h"
@@ -38,6 +39,17 @@ void read_times(std::string_view text) {
         const auto ms = std::chrono::floor<std::chrono::milliseconds>(time->time_since_epoch());
         demand(cli::parse_rfc3339(api::format_time(ms.count())) == time, "a time survives");
     }
+}
+
+void read_points(std::string_view text) {
+    const auto point = read_point(text);
+    if (!point) return;
+    demand(std::holds_alternative<Point::Tag>(point->value) == is_tag_name(text),
+           "only a tag starts with a letter");
+    if (const auto* revision = std::get_if<std::uint64_t>(&point->value))
+        demand(api::parse_number(text) == *revision, "a revision is a number of the API");
+    if (const auto* age = std::get_if<Point::Age>(&point->value))
+        demand(read_point(api::format_duration(age->before_now)) == point, "an age survives");
 }
 
 void read_names(std::string_view text) {
@@ -122,6 +134,7 @@ void read_lists(std::string_view text) {
 
 void read_words(std::string_view text) {
     read_times(text);
+    read_points(text);
     read_names(text);
     read_numbers(text);
     read_addresses(text);
@@ -131,6 +144,7 @@ void read_words(std::string_view text) {
 Inputs some_words() {
     return {"1h30m1.5s250ms",
             "2026-01-31T12:00:00.000Z",
+            "1d12h",
             "app/%C3%A4/b",
             "text/plain; a=b",
             "key=a%20b&key=c&wait=1s",
