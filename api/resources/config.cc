@@ -7,6 +7,7 @@
 #include "api/preconditions.h"
 #include "api/resources/guard.h"
 #include "api/resources/key_response.h"
+#include "api/resources/points.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/write/validation.h"
@@ -289,10 +290,15 @@ void get_key(const CallPtr& call) {
                              request.flag("meta")};
     const core::ReadOptions options = request.take(read_options(*call));
     const auto wait = request.duration("wait", {}, call->services.options.wait_max);
-    const auto revision = request.number("revision");
+    const auto revision = request.take(point_parameter(*call, "revision"));
     if (revision && wait) request.reject("wait", "cannot be combined with revision");
     if (request.problem()) return respond(call, *request.problem());
-    if (revision) return get_past_key(call, options, std::move(conditions), *revision);
+    if (revision) {
+        return resolve_points(call, {call->name, false}, {revision},
+                              [options, conditions](const CallPtr& back, const ResolvedPoints& at) {
+                                  get_past_key(back, options, conditions, *at[0]);
+                              });
+    }
     if (wait && wait->count() > 0 && conditions.if_none_match)
         return wait_for_key(call, options, conditions, *wait);
     read(

@@ -7,6 +7,7 @@
 #include "api/json/json_patch.h"
 #include "api/numbers.h"
 #include "api/resources/key_response.h"
+#include "api/resources/points.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/write/write.h"
@@ -197,17 +198,8 @@ Response render_difference(const Call& call, const std::string& key, const Pair&
     return response;
 }
 
-void compare(const CallPtr& call, const std::string& key) {
-    RequestReader request(*call);
-    const auto first = request.number("from");
-    const auto to = request.number("to");
-    if (!first) request.reject("to", "requires the from parameter");
-    for (const auto* name : {"limit", "cursor", "keys_only"}) {
-        if (call->parameters.find(name) != nullptr)
-            request.reject(name, "cannot be combined with from");
-    }
-    if (request.problem()) return respond(call, *request.problem());
-    const Revision from = first.value_or(0);
+void compare_revisions(const CallPtr& call, const std::string& key, Revision from,
+                       std::optional<Revision> to) {
     call->auth.needs.push_back(history_permission(key, statemachine::Permission::Kind::name,
                                                   std::min(from, to.value_or(from))));
     read(
@@ -219,6 +211,22 @@ void compare(const CallPtr& call, const std::string& key) {
                         state.revision(),        known.remembered};
         },
         [key](const Call& back, const Pair& pair) { return render_difference(back, key, pair); });
+}
+
+void compare(const CallPtr& call, const std::string& key) {
+    RequestReader request(*call);
+    const auto from = request.take(point_parameter(*call, "from"));
+    const auto to = request.take(point_parameter(*call, "to"));
+    if (!from) request.reject("to", "requires the from parameter");
+    for (const auto* name : {"limit", "cursor", "keys_only"}) {
+        if (call->parameters.find(name) != nullptr)
+            request.reject(name, "cannot be combined with from");
+    }
+    if (request.problem()) return respond(call, *request.problem());
+    resolve_points(call, {key, false}, {from, to},
+                   [key](const CallPtr& back, const ResolvedPoints& revisions) {
+                       compare_revisions(back, key, *revisions[0], revisions[1]);
+                   });
 }
 
 Result<std::string, Problem> key_of_history(const Call& call) {

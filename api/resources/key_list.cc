@@ -3,6 +3,7 @@
 
 #include "api/access/authorisation.h"
 #include "api/resources/key_response.h"
+#include "api/resources/points.h"
 #include "api/resources/resources.h"
 
 namespace gavel::api {
@@ -18,6 +19,7 @@ struct ListAsked {
     PageAt page{};
     bool keys_only{};
     bool has_cursor{};
+    std::optional<Point> point{};  // This is set only for a first page.
 };
 
 struct Listed {
@@ -42,10 +44,12 @@ Result<ListAsked, Problem> parse_list(const Call& call) {
                     .has_cursor = call.parameters.find("cursor") != nullptr};
     asked.page = request.take(page_at(call, asked.prefix));
     asked.keys_only = request.flag("keys_only");
-    const auto revision = request.number("revision");
-    if (revision && asked.page.revision && revision != asked.page.revision)
+    const auto point = request.take(point_parameter(call, "revision"));
+    // A time or a tag may mean another revision by now, so the cursor's takes its place.
+    const auto* revision = point ? std::get_if<Revision>(&point->value) : nullptr;
+    if (revision != nullptr && asked.page.revision && *revision != *asked.page.revision)
         request.reject("revision", "must match the revision of the cursor");
-    if (!asked.page.revision) asked.page.revision = revision;
+    if (!asked.page.revision) asked.point = point;
     return request.result(std::move(asked));
 }
 
@@ -167,6 +171,18 @@ Response render(Call& call, const Listed& listed) {
     return mark_partial_if(listed.is_partial, std::move(response));
 }
 
+void read_listed(const CallPtr& call, const core::ReadOptions& options, const ListAsked& asked) {
+    reach(call, options, asked.has_cursor ? *asked.page.revision : 0,
+          [asked](const CallPtr& back, const core::ReadOptions& reached) {
+              read(
+                  back, reached,
+                  [back, asked](const Machine& state) {
+                      return take_listed(state, asked, *rights_in(state, back->auth));
+                  },
+                  render);
+          });
+}
+
 }  // namespace
 
 void write_listed_item(JsonWriter& json, const KeyValue& value, Values values) {
@@ -180,22 +196,18 @@ void list_keys(const CallPtr& call) {
     if (!asked) return respond(call, asked.error());
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
-    const Revision cursor = asked->has_cursor ? *asked->page.revision : 0;
     statemachine::Permissions needs{{statemachine::Permission::Kind::some,
                                      statemachine::Realm::config, statemachine::verb::read,
                                      asked->prefix}};
-    const auto list = [asked = *std::move(asked)](const CallPtr& back,
-                                                  const core::ReadOptions& reached) {
-        read(
-            back, reached,
-            [back, asked](const Machine& state) {
-                return take_listed(state, asked, *rights_in(state, back->auth));
-            },
-            render);
-    };
     require_rights(call, std::move(needs),
-                   [options = *options, cursor, list](const CallPtr& allowed) {
-                       reach(allowed, options, cursor, list);
+                   [options = *options, asked = *std::move(asked)](const CallPtr& allowed) {
+                       if (!asked.point) return read_listed(allowed, options, asked);
+                       resolve_points(allowed, {asked.prefix, true}, {asked.point},
+                                      [=](const CallPtr& back, const ResolvedPoints& revisions) {
+                                          ListAsked resolved = asked;
+                                          resolved.page.revision = revisions[0];
+                                          read_listed(back, options, resolved);
+                                      });
                    });
 }
 

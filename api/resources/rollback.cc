@@ -5,6 +5,7 @@
 #include "api/names.h"
 #include "api/resources/guard.h"
 #include "api/resources/key_response.h"
+#include "api/resources/points.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
@@ -31,10 +32,17 @@ FieldFault require_true(const JsonField& field) {
     return Unfit{"must be true or omitted"};
 }
 
-Result<RollBack, Problem> parse_roll_back(const Call& call) {
+// The command lacks the revisions until its points are resolved.
+struct RollBackRequest {
+    RollBack command{};
+    std::optional<Point> to{};
+    std::optional<Point> if_as_at{};
+};
+
+Result<RollBackRequest, Problem> parse_roll_back(const Call& call) {
     static_assert(fields_of<RollBack> == 9);
-    RollBack command;
-    Revision if_as_at = 0;
+    RollBackRequest asked;
+    RollBack& command = asked.command;
     const auto except = [&command](const JsonField& name) { return add_exception(name, command); };
     const BodyField table[] = {
         {"key", as::Text{command.target, check_key_name}},
@@ -43,8 +51,8 @@ Result<RollBack, Problem> parse_roll_back(const Call& call) {
         {"except", as::Array{.most = statemachine::rollback_exceptions_max,
                              .read_element = except,
                              .if_not_array = "must be a JSON array"}},
-        {"to_revision", as::Number{command.to}},
-        {"if_as_at", as::Number{if_as_at}},
+        {"to_revision", point_field(asked.to)},
+        {"if_as_at", point_field(asked.if_as_at)},
         {"reason", as::Text{command.reason, check_label}},
     };
     const auto fields = read_body(call.request.body, table);
@@ -58,7 +66,6 @@ Result<RollBack, Problem> parse_roll_back(const Call& call) {
         return bad_field("except", "cannot be combined with key");
     if (!has("to_revision")) return bad_field("to_revision", "is required");
     command.is_prefix = !has("key");
-    if (has("if_as_at")) command.if_as_at = if_as_at;
 
     RequestReader request(call);
     command.guard = request.take(guard_of(call));
@@ -68,7 +75,7 @@ Result<RollBack, Problem> parse_roll_back(const Call& call) {
         return bad_field("reason", "cannot be combined with the Gavel-Reason header");
     command.author = std::move(note.author);
     if (!has("reason")) command.reason = std::move(note.reason);
-    return command;
+    return asked;
 }
 
 using Refused = statemachine::RollBackRefused;
@@ -147,13 +154,7 @@ void respond_to_roll_back(const CallPtr& call, const RollBack& command,
     call->respond(std::move(response));
 }
 
-}  // namespace
-
-void roll_back(const CallPtr& call) {
-    RequestReader request(*call);
-    const RollBack command = request.take(parse_roll_back(*call));
-    const bool dry_run = request.flag("dry_run");
-    if (request.problem()) return respond(call, *request.problem());
+void run_roll_back(const CallPtr& call, const RollBack& command, bool dry_run) {
     if (dry_run) {
         return preview(call, command,
                        [command](const CallPtr& back, const statemachine::Applied& applied) {
@@ -163,6 +164,23 @@ void roll_back(const CallPtr& call) {
     execute(call, command, [command](const CallPtr& back, const core::Executed& executed) {
         respond_to_roll_back(back, command, executed);
     });
+}
+
+}  // namespace
+
+void roll_back(const CallPtr& call) {
+    RequestReader request(*call);
+    const RollBackRequest asked = request.take(parse_roll_back(*call));
+    const bool dry_run = request.flag("dry_run");
+    if (request.problem()) return respond(call, *request.problem());
+    resolve_points(call, {asked.command.target, asked.command.is_prefix},
+                   {asked.to, asked.if_as_at},
+                   [asked, dry_run](const CallPtr& back, const ResolvedPoints& revisions) {
+                       RollBack command = asked.command;
+                       command.to = *revisions[0];
+                       command.if_as_at = revisions[1];
+                       run_roll_back(back, command, dry_run);
+                   });
 }
 
 }  // namespace gavel::api

@@ -7,6 +7,7 @@
 #include "api/access/limits.h"
 #include "api/cluster_contact.h"
 #include "api/resources/key_response.h"
+#include "api/resources/points.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/watch/filters.h"
@@ -34,8 +35,9 @@ milliseconds left_until(steady_clock::time_point end) {
 
 struct WatchRequest {
     core::WatchFilter filter{};
-    std::optional<Position> since{};  // None: from now on.
-    bool resumed{};                   // By Last-Event-ID: an EventSource that lost its connection.
+    std::optional<Position> since{};     // None: from now on.
+    std::optional<Point> since_point{};  // A time or a tag, which becomes `since`.
+    bool resumed{};  // By Last-Event-ID: an EventSource that lost its connection.
     std::optional<milliseconds> wait{};                     // A long poll instead of a stream.
     steady_clock::time_point wait_end{};                    // When that is over.
     std::shared_ptr<const core::WatchSnapshot> snapshot{};  // What is there is to come first.
@@ -94,6 +96,16 @@ void read_liveness(const Call& call, RequestReader& request, WatchRequest& asked
         request.reject("heartbeat", "applies only to streams, and must be at least 1s");
 }
 
+void read_since_point(const std::string& text, RequestReader& request, WatchRequest& asked) {
+    asked.since_point = read_point(text);
+    const core::WatchFilter& filter = asked.filter;
+    if (!asked.since_point) {
+        request.reject("since", "must be a revision, an event ID, a time, an age or a tag");
+    } else if (filter.names() != 1 || !filter.locks.empty() || filter.members) {
+        request.reject("since", "can be a time or a tag only in a watch of one prefix or key");
+    }
+}
+
 Result<WatchRequest, Problem> parse_watch(const Call& call) {
     RequestReader request(call);
     WatchRequest asked{.filter = request.take(parse_watch_filter(call))};
@@ -104,8 +116,7 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
     }
     const auto* since = call.parameters.find("since");
     if (since != nullptr) asked.since = parse_position(*since);
-    if (since != nullptr && !asked.since)
-        request.reject("since", "must be a revision or an event ID");
+    if (since != nullptr && !asked.since) read_since_point(*since, request, asked);
     asked.wait = request.duration("wait", {}, call.services.options.wait_max);
     if (request.problem()) return *request.problem();
     asked.wait_end = steady_clock::now() + asked.wait.value_or(milliseconds(0));
@@ -122,6 +133,7 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
                            "Last-Event-ID must be the ID of a previous event"};
         }
         asked.resumed = true;
+        asked.since_point.reset();
     }
     asked.wants_snapshot = request.flag("snapshot");
     if (asked.wants_snapshot && (asked.wait || since != nullptr))
@@ -460,12 +472,7 @@ void ask(const CallPtr& call, WatchRequest asked) {
         call, [call, asked = std::move(asked)] { ask_now(call, asked); });
 }
 
-}  // namespace
-
-void watch(const CallPtr& call) {
-    auto parsed = parse_watch(*call);
-    if (!parsed) return respond(call, parsed.error());
-    WatchRequest& asked = *parsed;
+void open_watch(const CallPtr& call, WatchRequest asked) {
     core::WatchFilter part = readable_part(asked.filter, *call->auth.principal.rights);
     // A second look may find the right, and then it begins again.
     if (part == core::WatchFilter{})
@@ -492,6 +499,23 @@ void watch(const CallPtr& call) {
     if (asked.wait) OnceWatcher::announce(*call);
     asked.attention = call->services.hub.attend();
     ask(call, std::move(asked));
+}
+
+}  // namespace
+
+void watch(const CallPtr& call) {
+    auto parsed = parse_watch(*call);
+    if (!parsed) return respond(call, parsed.error());
+    if (!parsed->since_point) return open_watch(call, *std::move(parsed));
+    const core::WatchFilter& filter = parsed->filter;
+    const bool is_prefix = filter.keys.empty();
+    resolve_points(call, {is_prefix ? filter.prefixes.front() : filter.keys.front(), is_prefix},
+                   {parsed->since_point},
+                   [asked = *parsed](const CallPtr& back, const ResolvedPoints& revisions) {
+                       WatchRequest resolved = asked;
+                       resolved.since = Position{*revisions[0]};
+                       open_watch(back, std::move(resolved));
+                   });
 }
 
 void stream_events(const CallPtr& call) {
