@@ -3,7 +3,9 @@
 #include <optional>
 
 #include "base/hex.h"
+#include "base/value_syntax.h"
 #include "cli/arguments/help.h"
+#include "cli/arguments/point_option.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/commands/guard.h"
@@ -22,39 +24,38 @@ struct GetOptions {
     std::string key{};
     bool stale = false;
     std::optional<std::uint64_t> min_revision{};
-    std::optional<std::uint64_t> revision{};
+    std::optional<std::string> point{};
 };
 
 [[noreturn]] void fail_to_get(const Context& context, const Failure& failure,
-                              const GetOptions& options) {
-    const std::string& key = options.key;
+                              const std::string& key, std::optional<std::uint64_t> revision) {
     Failure named = naming_missing_key(failure, key);
-    if (options.revision && failure.code == "key-not-found")
-        named.detail += " at revision " + std::to_string(*options.revision);
+    if (revision && failure.code == "key-not-found")
+        named.detail += " at revision " + std::to_string(*revision);
     if (failure.code == "bad-name" && key.ends_with('/') && !key.starts_with('/')) {
         throw CommandFailure(named, {"to list the keys with this prefix, run: " +
                                      suggested_command(context, {"ls", key})});
     }
-    throw CommandFailure(named,
-                         {hint_if_version_was_given(context, failure, options.revision, key)});
+    throw CommandFailure(named, {hint_if_version_was_given(context, failure, revision, key)});
 }
 
 void get(const Context& context, const GetOptions& options) {
     std::string query = context.prints_json() ? "&meta=true" : "";
+    const auto revision = resolve_point_if_given(context, options.point, options.key, false);
     if (options.stale) query += "&consistency=stale";
     if (options.min_revision) query += "&min_revision=" + std::to_string(*options.min_revision);
-    if (options.revision) query += "&revision=" + std::to_string(*options.revision);
+    if (revision) query += "&revision=" + std::to_string(*revision);
     if (!query.empty()) query.front() = '?';
 
     const Call call{.target = key_target(options.key) + query};
     if (context.prints_json()) {
         auto view = get_with_exact_values(context.client(), call.target);
-        if (!view) fail_to_get(context, view.error(), options);
+        if (!view) fail_to_get(context, view.error(), options.key, revision);
         add_readable_value(*view);
         return print_json(context, *view);
     }
     const auto answer = context.client().call(call);
-    if (!answer) fail_to_get(context, answer.error(), options);
+    if (!answer) fail_to_get(context, answer.error(), options.key, revision);
     print_bytes(context, answer->body);
 }
 
@@ -89,7 +90,8 @@ bool is_piped(const PutOptions& options) {
 
 std::string content_type_of(const PutOptions& options, const std::string& value) {
     if (!options.content_type.empty()) return options.content_type;
-    return options.file.ends_with(".json") ? "application/json" : default_content_type(value);
+    const std::string_view by_name = type_of_syntax(syntax_of_name(options.file));
+    return by_name.empty() ? default_content_type(value) : std::string(by_name);
 }
 
 void put(const Context& context, const PutOptions& options) {
@@ -124,11 +126,12 @@ void put(const Context& context, const PutOptions& options) {
 
 struct ListOptions {
     std::string prefix{};
-    std::optional<std::uint64_t> revision{};
+    std::optional<std::string> point{};
 };
 
 void list(const Context& context, const ListOptions& options) {
-    const auto& [prefix, revision] = options;
+    const std::string& prefix = options.prefix;
+    const auto revision = resolve_point_if_given(context, options.point, prefix, true);
     // Values are left out where nobody would see them.
     const bool keys_only = context.format == Format::value;
     std::string target = "/v1/config?prefix=" + percent_encode(prefix);
@@ -158,7 +161,8 @@ void add_get(Command& app) {
         "Read from one member's local state, which works without a leader but may be out of date");
     command.add_number("--min-revision", options.min_revision,
                        "Wait until the member has applied this revision");
-    command.add_number("--revision", options.revision, "Read the value as of this revision");
+    add_point(command, "--revision", options.point,
+              "Read the value as of this revision, time or tag");
 }
 
 void add_put(Command& app) {
@@ -202,7 +206,8 @@ void add_config_commands(Command& app) {
     auto& options = command.runs(list);
     command.add_option("PREFIX", options.prefix,
                        "Literal prefix, without wildcards (default: all keys)");
-    command.add_number("--revision", options.revision, "List the keys as of this revision");
+    add_point(command, "--revision", options.point,
+              "List the keys as of this revision, time or tag");
 }
 
 }  // namespace gavel::cli

@@ -7,11 +7,13 @@
 #include "cli/access/access_call.h"
 #include "cli/arguments/completion.h"
 #include "cli/arguments/help.h"
+#include "cli/arguments/point_option.h"
 #include "cli/client/api_call.h"
 #include "cli/client/list_reader.h"
 #include "cli/commands.h"
 #include "cli/commands/guard.h"
 #include "cli/commands/key_calls.h"
+#include "cli/commands/prefix_log.h"
 #include "cli/common/json.h"
 #include "cli/common/text.h"
 #include "cli/output/render.h"
@@ -38,8 +40,10 @@ void list_changes(const Context& context, const std::string& key,
         return read_list(context.client(), {target, "changes", limit},
                          [&printer](JsonView change) { printer.add(change); });
     };
-    require(context.prints_json() ? with_exact_values(history_target(key), read)
-                                  : read(history_target(key)));
+    const auto count = context.prints_json() ? with_exact_values(history_target(key), read)
+                                             : read(history_target(key));
+    if (!count)
+        throw CommandFailure(count.error(), {hint_if_tree_was_meant(context, count.error(), key)});
     printer.finish();
 }
 
@@ -51,13 +55,19 @@ void erase_history(const Context& context, const std::string& key) {
 
 struct HistoryOptions {
     std::string key{};
-    std::optional<std::uint64_t> limit{};
+    bool all{};
+    LogOptions log{};
     bool erases{};
 };
 
 void history(const Context& context, const HistoryOptions& options) {
     if (options.erases) return erase_history(context, options.key);
-    list_changes(context, options.key, options.limit);
+    const LogOptions& log = options.log;
+    if (options.all || options.key.ends_with('/'))
+        return print_prefix_log(context, options.key, log);
+    if (log.since || log.until || !log.identity.empty() || log.shows_diff)
+        throw UsageError{"--since, --until, --identity and --diff require a tree, such as app/"};
+    list_changes(context, options.key, log.limit);
 }
 
 struct RollbackOptions {
@@ -65,8 +75,8 @@ struct RollbackOptions {
     bool is_prefix = false;
     bool all = false;
     std::vector<std::string> except{};
-    std::optional<std::uint64_t> to{};
-    std::optional<std::uint64_t> if_as_at{};
+    std::optional<std::string> to{};  // This and the next one are points.
+    std::optional<std::string> if_as_at{};
     bool dry_run = false;
     WriteOptions write{};
 };
@@ -109,14 +119,16 @@ void print_rollback(const Context& context, const nlohmann::json& answer,
 
 void rollback(const Context& context, const RollbackOptions& options) {
     const bool is_prefix = options.is_prefix || options.all || options.target.ends_with('/');
-    nlohmann::json body = {{"to_revision", *options.to}};
+    const std::uint64_t to = resolve_point(context, *options.to, options.target, is_prefix);
+    nlohmann::json body = {{"to_revision", to}};
     if (options.all) {
         body["all"] = true;
     } else {
         body[is_prefix ? "prefix" : "key"] = options.target;
     }
     if (!options.except.empty()) body["except"] = options.except;
-    if (options.if_as_at) body["if_as_at"] = *options.if_as_at;
+    if (options.if_as_at)
+        body["if_as_at"] = resolve_point(context, *options.if_as_at, options.target, is_prefix);
     check_utf8(body);
     Call call{.method = "POST",
               .target = std::string("/v1/rollback") + (options.dry_run ? "?dry_run=true" : ""),
@@ -127,26 +139,40 @@ void rollback(const Context& context, const RollbackOptions& options) {
     if (!answer) {
         const Failure& failure = answer.error();
         throw CommandFailure(
-            failure, {hint_if_version_was_given(context, failure, options.to,
-                                                is_prefix ? "KEY" : options.target),
-                      is_prefix ? "" : hint_if_tree_was_meant(context, failure, options.target),
-                      hint_at_exceptions(failure)});
+            failure,
+            {hint_if_version_was_given(context, failure, to, is_prefix ? "KEY" : options.target),
+             is_prefix ? "" : hint_if_tree_was_meant(context, failure, options.target),
+             hint_at_exceptions(failure)});
     }
     print_result(context, *answer, text_of(*answer, "revision"),
                  [&] { print_rollback(context, *answer, options); });
 }
 
 void add_history(Command& app) {
-    auto& command =
-        app.add_command("history", "List the changes to a key, newest first",
-                        {.group = HelpGroup::keys, .examples = "gavel history app/db --limit 10"});
+    auto& command = app.add_command(
+        "history", "List the changes to a key or a tree, newest first",
+        {.group = HelpGroup::keys,
+         .examples = "gavel history app/db --limit 10\n"
+                     "gavel history prod/ --since 12h --diff",
+         .footer = "A POINT is a revision, a time such as '2027-01-08 22:00', an age such as 12h\n"
+                   "or 2d, or the name of a tag."});
     auto& options = command.runs(history);
-    command.add_argument("KEY", options.key, "Key to inspect");
-    auto* limit = command.add_number("--limit", options.limit, "Show at most this many changes", 1);
-    command
-        .add_flag("--erase", options.erases,
-                  "Permanently erase all values of the key except the current one")
-        ->excludes(limit);
+    LogOptions& log = options.log;
+    auto* target =
+        command.add_name("KEY|TREE/", options.key, "Key to inspect, or a tree such as prod/");
+    const auto listing = {
+        command.add_flag("--all", options.all, "List the changes to all keys")->excludes(target),
+        add_point(command, "--since", log.since, "Show the changes to a tree after this point"),
+        add_point(command, "--until", log.until, "Show the changes to a tree up to this point"),
+        command.add_name("--identity", log.identity, "Show only this identity's changes to a tree"),
+        command.add_flag("--diff", log.shows_diff, "Show how each value of a tree changed"),
+        command.add_number("--limit", log.limit, "Show at most this many revisions", 1)};
+    auto* erase =
+        command.add_flag("--erase", options.erases,
+                         "Permanently erase all values of the key except the current one");
+    for (CLI::Option* option : listing) erase->excludes(option);
+    command.require_given("KEY, TREE/ or --all",
+                          [&options] { return !options.key.empty() || options.all; });
 }
 
 void add_rollback(Command& app) {
@@ -154,21 +180,18 @@ void add_rollback(Command& app) {
         app.add_command("rollback", "Roll a key or a tree of keys back to an earlier revision",
                         {.group = HelpGroup::keys,
                          .examples = "gavel rollback app/db --to 6328759594012\n"
-                                     "gavel rollback app/ --to 6328759594012 --dry-run"});
+                                     "gavel rollback app/ --to 2h --dry-run"});
     auto& options = command.runs(rollback);
     auto* target =
         command.add_name("KEY|TREE/", options.target, "Key to roll back, or a tree such as app/");
     command.add_flag("--all", options.all, "Roll back every key of the cluster")->excludes(target);
     command.add_list("--except", options.except, "Leave this key or tree alone; may be repeated")
         ->type_name("KEY|TREE/");
-    command
-        .add_number("--to", options.to,
-                    "Revision (not version) to roll back to, as listed by gavel history")
+    add_point(command, "--to", options.to, "Revision (not version), time or tag to roll back to")
         ->required();
-    command.add_number(
-        "--if-as-at", options.if_as_at,
-        "Roll back only if the keys are unchanged since this revision, which --dry-run -o "
-        "value prints");
+    add_point(command, "--if-as-at", options.if_as_at,
+              "Roll back only if the keys are unchanged since this revision, which --dry-run -o "
+              "value prints");
     command
         .add_flag("--prefix", options.is_prefix,
                   "Take the argument as a literal prefix: app then covers apple, too")

@@ -17,15 +17,16 @@
 #include <vector>
 
 #include "base/hex.h"
+#include "base/point.h"
 #include "base/str_append.h"
 #include "base/utf8.h"
 #include "cli/client/api_call.h"
 #include "cli/client/client.h"
 #include "cli/client/destination.h"
+#include "cli/client/points.h"
 #include "cli/client/sse.h"
-#include "cli/client/watch_limits.h"
 #include "cli/commands.h"
-#include "cli/commands/key_calls.h"
+#include "cli/commands/watch_stream.h"
 #include "cli/common/content_type.h"
 #include "cli/common/json.h"
 #include "cli/common/json_view.h"
@@ -35,17 +36,13 @@
 #include "cli/output/value.h"
 #include "cli/process/child.h"
 #include "cli/process/signals.h"
+#include "cli/runner.h"
 
 namespace gavel::cli {
 
 namespace {
 
 using std::chrono::milliseconds;
-
-// An ordinary failover takes less time, and is not worth a message.
-constexpr milliseconds reported_outage{2000};
-constexpr milliseconds first_watch_pause{50};
-constexpr milliseconds longest_watch_pause{2000};
 
 struct WatchOptions {
     std::optional<std::string> prefix{};
@@ -54,7 +51,8 @@ struct WatchOptions {
     bool members = false;
     bool snapshot = false;  // First what is there.
     std::optional<EventId> since{};
-    std::optional<std::uint64_t> count{};  // Stop at the end of the revision that reaches it.
+    std::optional<std::string> since_point{};  // This time or tag is resolved to `since`.
+    std::optional<std::uint64_t> count{};      // Stop at the end of the revision that reaches it.
     bool per_event = false;
 };
 
@@ -89,46 +87,15 @@ private:
     std::thread thread_;
 };
 
-class Watch {
+class Watch : private WatchListener {
 public:
     Watch(const Context& context, const WatchOptions& options)
-        : context_(context),
-          options_(options),
-          client_(context.endpoints, signals_.fd()),
-          position_(options.since) {}
+        : context_(context), options_(options), position_(options.since) {}
 
     int run() {
-        std::size_t refused = 0;  // In a row, each at the next endpoint.
-        std::optional<Failure> foreign;
-        bool was_open = false;
-        milliseconds pause = first_watch_pause;
-        for (;;) {
-            opened_ = false;
-            const auto answer = open_stream();
-            if (exit_code_) return *exit_code_;
-            was_open = was_open || opened_ || answer;
-            if (!answer) {
-                const Failure& failure = answer.error();
-                if (failure.code == "interrupted") return interrupted();
-                if (!failure.retryable) return fail(failure);
-                if (failure.is_foreign) foreign = failure;
-                refused = failure.met_no_member() ? refused + 1 : 0;
-                // Unlike an outage, a mismatch does not pass by itself.
-                if (was_open && failure.mismatch != Failure::Mismatch::none)
-                    say_once(failure.detail + "; retrying");
-                // Once it has worked it goes on trying for ever: the cluster will be back.
-                if (!was_open && refused >= client_.round_length()) {
-                    return fail(foreign.value_or(failure));
-                }
-                report_outage(failure);
-            } else {
-                // A member that lags behind, or cuts who is slow, ends its streams in good order,
-                // and would end the next one, too.
-                client_.use_next_endpoint();
-            }
-            pause = opened_ ? first_watch_pause : std::min(pause * 2, longest_watch_pause);
-            if (!client_.pause(pause)) return interrupted();
-        }
+        const auto failure = stream_.run();
+        if (!failure) return *exit_code_;
+        return failure->code == "interrupted" ? interrupted() : fail(*failure);
     }
 
 private:
@@ -161,59 +128,28 @@ private:
         if (told_.insert(notice).second) context_.say(notice);
     }
 
-    void report_outage(const Failure& failure) {
-        const auto now = std::chrono::steady_clock::now();
-        if (!outage_) outage_ = Outage{.began = now, .is_reported = false};
-        // A timeout has already lasted long enough.
-        const bool is_long = failure.code == "timed-out" || now - outage_->began >= reported_outage;
-        if (is_long && !std::exchange(outage_->is_reported, true))
-            context_.say("lost contact with the cluster: " + describe(failure) + "; retrying");
-    }
-
-    void report_contact() {
-        if (outage_ && outage_->is_reported)
-            context_.say("regained contact with the cluster through " + client_.present().url());
-        outage_.reset();
-    }
-
-    Result<HttpResponse, Failure> open_stream() {
-        return with_exact_values(target() + "&heartbeat=1s",
-                                 [this](const std::string& full) { return follow_stream(full); });
-    }
-
-    Result<HttpResponse, Failure> follow_stream(const std::string& target) {
-        Call call{.target = target,
-                  .attempt_limit = limits_.silence(),
-                  .header_limit = limits_.opening()};
-        call.on_open = [this] { limits_.on_open(); };
+    Request begin_stream() override {
         is_partial_ = false;
-        call.on_partial = [this] {
-            is_partial_ = true;
-            say_once("the output omits entries that you do not have permission to read");
-        };
-        call.headers.emplace_back("Accept", "text/event-stream");
-        if (has_moved()) call.headers.emplace_back("Last-Event-ID", position_.complete()->text);
         position_.on_connect();
         ++streams_;
-        SseParser parser;
-        const auto began = std::chrono::steady_clock::now();
-        auto answer = client_.stream(call, [&](std::string_view piece) {
-            opened_ = true;
-            for (auto& event : parser.feed(piece)) {
-                // A member that cannot serve the watch yet opens a stream, too, but sends no event.
-                report_contact();
-                if (!take(std::move(event)) || !is_written()) return false;
-            }
-            // Output waits only for the events that have already arrived.
-            context_.out.flush();
-            return is_written() && !parser.too_long();
-        });
+        return {target(), has_moved() ? position_.complete() : std::nullopt};
+    }
+
+    void on_partial() override {
+        is_partial_ = true;
+        say_once("the output omits entries that you do not have permission to read");
+    }
+
+    bool on_event(SseEvent event) override { return take(std::move(event)) && is_written(); }
+
+    // Output waits only for the events that have already arrived.
+    void on_drained() override {
         context_.out.flush();
         is_written();
-        limits_.on_end(std::chrono::steady_clock::now() - began,
-                       !answer && answer.error().code == "timed-out");
-        return answer;
     }
+
+    void on_notice(const std::string& notice) override { context_.say(notice); }
+    bool is_finished() const override { return exit_code_.has_value(); }
 
     // What cannot be written, for the disk is full, must not be missing without a word.
     bool is_written() {
@@ -251,7 +187,7 @@ private:
         if (type == "reset") return begin_anew(id, data);
         if (type == "access" && data.is_object()) {
             // An access token from sign-in expires routinely, and the next stream renews it.
-            const auto& credentials = client_.present().credentials;
+            const auto& credentials = stream_.client().present().credentials;
             const bool is_renewed = credentials && credentials->sign_in() != nullptr &&
                                     data["reason"].is("unauthenticated");
             if (!is_renewed) context_.say(data["detail"].text());
@@ -268,7 +204,7 @@ private:
                                      : take_of_snapshot({type, *revision, data});
             return goes_on && !exit_code_;
         }
-        if (type == "bookmark") limits_.on_caught_up();
+        if (type == "bookmark") stream_.on_caught_up();
         const bool is_change =
             type == "put" || type == "delete" || type == "lock" || type == "member";
         if (is_change && revision && position_.is_new(*revision, id)) {
@@ -309,7 +245,7 @@ private:
         if (!is_for_people && !event.data["encoding"].is("base64") &&
             is_json_type(event.data["content_type"].text()))
             say_once("JSON values may differ from the stored bytes; upgrade " +
-                     client_.present().url());
+                     stream_.client().present().url());
         show(event);
         if (!context_.command.empty())
             pending_.push_back(
@@ -610,25 +546,30 @@ private:
     const Context& context_;
     const WatchOptions& options_;
     SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
-    Client client_;
-    WatchLimits limits_{context_.endpoints.size()};
-    struct Outage {
-        std::chrono::steady_clock::time_point began;
-        bool is_reported;
-    };
-    std::optional<Outage> outage_{};
+    WatchStream stream_{context_.endpoints, signals_.fd(), *this};
     std::set<std::string> told_{};
     WatchPosition position_;
     std::map<std::string, There> there_{};  // With --snapshot: as far as it was shown.
     std::uint64_t streams_ = 0;             // A reset begins another one.
-    bool opened_ = false;
-    bool is_partial_ = false;  // This stream leaves out what may not be read.
+    bool is_partial_ = false;               // This stream leaves out what may not be read.
     std::uint64_t shown_ = 0;
     std::vector<PendingEvent> pending_{};  // They wait for the end of their revision or snapshot.
     std::uint64_t open_revision_ = 0;      // This is the revision of the latest change.
     bool has_completed_ = false;
     std::optional<int> exit_code_{};
 };
+
+int run_watch(const Context& context, WatchOptions options) {
+    if (options.since_point) {
+        if (options.keys.size() + (options.prefix ? 1 : 0) != 1 || !options.locks.empty() ||
+            options.members)
+            throw UsageError{"--since can be a time or a tag only in a watch of one prefix or key"};
+        const std::string& scope = options.prefix ? *options.prefix : options.keys.front();
+        options.since = parse_event_id(std::to_string(
+            resolve_point(context, *options.since_point, scope, options.prefix.has_value())));
+    }
+    return Watch(context, options).run();
+}
 
 }  // namespace
 
@@ -662,7 +603,7 @@ void add_watch_command(Command& app) {
              "If the connection breaks, the watch resumes at the next endpoint without repeating "
              "or skipping events. With --exec, gavel runs a command for each revision instead of "
              "printing it. The commands run one at a time, and the watch stops if one fails."});
-    auto& options = command.runs<Watch, WatchOptions>();
+    auto& options = command.runs(run_watch);
     command.add_option("PREFIX", options.prefix,
                        "Watch keys that start with this prefix; '' watches all keys");
     command.add_list("--key", options.keys, "Watch a single key; repeatable");
@@ -672,15 +613,17 @@ void add_watch_command(Command& app) {
     auto* snapshot = command.add_flag("--snapshot", options.snapshot,
                                       "Print the current state first, then the changes");
     const auto read_since = [&options](const std::string& text) {
-        options.since = parse_event_id(text);
-        if (!options.since)
-            throw CLI::ValidationError("--since",
-                                       "'" + text + "' is not a revision or an event ID");
+        const auto point = read_point(text);
+        // An age such as 1.5h would pass for an event ID.
+        const bool is_age = point && std::holds_alternative<Point::Age>(point->value);
+        if (!is_age) options.since = parse_event_id(text);
+        if (!options.since) options.since_point = text;
     };
     command
-        .add_option_function<std::string>("--since", read_since,
-                                          "Start after this revision or event ID (default: now)")
-        ->type_name("REVISION")
+        .add_option_function<std::string>(
+            "--since", read_since,
+            "Start after this revision, event ID, time or tag (default: now)")
+        ->type_name("POINT")
         ->excludes(snapshot);
     command.add_number("--count", options.count,
                        "Exit after this many events, at the end of their revision or snapshot", 1);
