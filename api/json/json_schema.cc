@@ -1,12 +1,11 @@
-// JsonSchema: how it is read. What cannot be held to is refused here, once, and not noticed with
-// the first value.
+// Compiles a JsonSchema. A schema that cannot be enforced is rejected here, and not when the first
+// value arrives.
 
 #include "api/json/json_schema.h"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <functional>
+#include <initializer_list>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -14,8 +13,9 @@
 
 #include "api/json/json.h"
 #include "api/json/json_canonical.h"
+#include "api/json/json_schema_keywords.h"
 #include "api/json/json_schema_node.h"
-#include "base/hex.h"
+#include "api/json/json_schema_resources.h"
 
 namespace gavel::api {
 namespace {
@@ -23,20 +23,7 @@ namespace {
 using nlohmann::json;
 using Node = JsonSchema::Node;
 
-enum class Draft : std::uint8_t { seven, twenty };
-
-// What says nothing of the value.
-constexpr std::array annotations{
-    "$comment", "title",     "description", "default",         "examples",         "deprecated",
-    "readOnly", "writeOnly", "format",      "contentEncoding", "contentMediaType", "contentSchema"};
-constexpr std::array only_in_seven{"additionalItems", "dependencies"};
-constexpr std::array only_in_twenty{"prefixItems", "minContains", "maxContains",
-                                    "dependentRequired", "dependentSchemas"};
-
-template <class List>
-bool lists(const List& list, std::string_view name) {
-    return std::ranges::any_of(list, [&](const char* each) { return name == each; });
-}
+using Dialect = JsonSchema::Dialect;
 
 // A group of keywords, which is made for the first of them.
 template <class Group>
@@ -49,52 +36,117 @@ struct Refusal {
     std::string why{};
 };
 
+[[noreturn]] void refuse(const SchemaPlace& place, const std::string& why) {
+    throw Refusal{
+        (place.at.empty() ? std::string("the schema") : "the schema at '" + place.at + "'") + ' ' +
+        why};
+}
+
+bool is_among(std::string_view keyword, std::initializer_list<std::string_view> keywords) {
+    return std::ranges::contains(keywords, keyword);
+}
+
+// Members at format level 8 must be able to compile every schema of the basic dialect, so it
+// rejects all that they lack. Unknown keywords are rejected where they are found.
+void require_basic_keyword(const json& schema, const std::string& keyword, const SchemaPlace& place,
+                           bool is_root) {
+    const json& value = schema.at(keyword);
+    const bool is_draft_07 = place.draft == SchemaDraft::draft_07;
+    if (!is_draft_07 && place.draft != SchemaDraft::draft_2020)
+        refuse({}, "has an unsupported $schema; the supported drafts are draft-07 and 2020-12");
+    if (is_among(keyword, {"unevaluatedProperties", "unevaluatedItems", "$anchor", "$dynamicAnchor",
+                           "$recursiveAnchor", "$vocabulary"}))
+        refuse(place, "uses an unsupported keyword");
+    if (!is_root && is_among(keyword, {"$schema", "$id"}))
+        refuse(place, "is not allowed: $schema and $id are supported only at the root");
+    if (value.is_boolean() && is_among(keyword, {"exclusiveMinimum", "exclusiveMaximum"}))
+        refuse(place, "must be a number");
+    if (is_draft_07 && is_among(keyword, {"prefixItems", "minContains", "maxContains",
+                                          "dependentRequired", "dependentSchemas"}))
+        refuse(place, "uses a keyword that draft-07 does not define");
+    if (!is_draft_07 && (is_among(keyword, {"additionalItems", "dependencies"}) ||
+                         (keyword == "items" && value.is_array()))) {
+        refuse(place,
+               "uses a form that draft 2020-12 does not define; use prefixItems and items, or "
+               "dependentRequired and dependentSchemas");
+    }
+    if (is_draft_07 && schema.contains("$ref") && !keyword.starts_with('$') &&
+        keyword != "definitions")
+        refuse(place, "is a sibling of $ref, which draft-07 ignores");
+    if (keyword == "$ref" && value.is_string() && value != "#" &&
+        !value.get_ref<const std::string&>().starts_with("#/"))
+        refuse(place, "is not supported: a reference must be # followed by a JSON pointer");
+}
+
+// Collects what a schema states but validation ignores.
+class IgnoredParts {
+public:
+    void add(const char* kind, const std::string& name, const SchemaPlace& place) {
+        std::string part = kind + (" '" + shortened(name, 100) + "'");
+        if (parts_.size() < parts_max || parts_.contains(part)) {
+            ++parts_.try_emplace(std::move(part), place.at, 0).first->second.second;
+        } else {
+            has_more_ = true;
+        }
+    }
+
+    std::vector<std::string> describe() const {
+        std::vector<std::string> lines;
+        for (const auto& [part, uses] : parts_) {
+            const auto& [first, count] = uses;
+            lines.push_back(part + " at '" + first + "'" +
+                            (count > 1 ? " and " + std::to_string(count - 1) + " more" : ""));
+        }
+        if (has_more_) lines.emplace_back("further keywords or formats");
+        return lines;
+    }
+
+private:
+    static constexpr std::size_t parts_max = 100;
+
+    // Each has its first place and its number of places.
+    std::map<std::string, std::pair<std::string, std::size_t>> parts_;
+    bool has_more_ = false;
+};
+
+// A keyword is enforced whichever draft defines it, and also next to `$ref`: whoever wrote it
+// there expects it to count.
 class Compiler {
 public:
-    explicit Compiler(const json& root) : root_(root) {}
+    Compiler(const json& root, Dialect dialect)
+        : root_(root), is_extended_(dialect == Dialect::extended), resources_(root) {}
 
     std::vector<std::unique_ptr<Node>> compile() {
-        read_draft();
-        compile_at(root_, "", 0);
+        compile_at(root_, resources_.root_place());
+        // The list grows meanwhile, because a target may be inside an unknown keyword.
         for (std::size_t i = 0; i < references_.size(); ++i) {
-            const Reference reference = references_[i];
-            reference.from->reference = compile_at(*reference.to, reference.at, 0);
+            const Reference reference = std::move(references_[i]);
+            const auto target = resources_.resolve(reference.uri, reference.at);
+            if (!target) {
+                refuse(reference.at,
+                       "refers to '" + shortened(reference.uri) + "', " + target.error().why);
+            }
+            reference.from->reference = compile_at(*target->schema, target->place);
         }
         refuse_circles();
         return std::move(nodes_);
     }
 
-private:
-    [[noreturn]] static void refuse(const std::string& at, const std::string& why) {
-        throw Refusal{(at.empty() ? std::string("the schema") : "the schema at '" + at + "'") +
-                      ' ' + why};
-    }
+    std::vector<std::string> not_enforced() const { return ignored_.describe(); }
 
+private:
     void grow(std::size_t size) {
+        const std::size_t size_max =
+            is_extended_ ? JsonSchema::extended_size_max : JsonSchema::size_max;
         size_ += size;
-        if (size_ > JsonSchema::size_max) {
-            refuse("", "is too large: it has more than " + std::to_string(JsonSchema::size_max) +
+        if (size_ > size_max) {
+            refuse({}, "is too large: it has more than " + std::to_string(size_max) +
                            " subschemas and pattern steps");
         }
     }
 
-    void read_draft() {
-        if (!root_.is_object() || !root_.contains("$schema")) return;
-        const auto& named = root_.at("$schema");
-        std::string name = named.is_string() ? named.get<std::string>() : std::string();
-        if (name.ends_with('#')) name.pop_back();
-        // The scheme stays case-sensitive here: members of 0.2.0 must be able to compile every
-        // stored schema.
-        if (name.starts_with("https://")) name.erase(4, 1);
-        if (name == "http://json-schema.org/draft-07/schema") {
-            draft_ = Draft::seven;
-        } else if (name != "http://json-schema.org/draft/2020-12/schema") {
-            refuse("", "has an unsupported $schema; the supported drafts are draft-07 and 2020-12");
-        }
-    }
-
-    Node::To compile_at(const json& schema, const std::string& at, std::size_t level) {
-        if (level > JsonSchema::levels_max) refuse(at, "is nested too deeply");
+    // The nesting of the document, which is limited, bounds the recursion.
+    Node::To compile_at(const json& schema, const SchemaPlace& outer) {
         const auto known = by_place_.find(&schema);
         if (known != by_place_.end()) return known->second;
         nodes_.push_back(std::make_unique<Node>());
@@ -105,19 +157,48 @@ private:
             node.constant = schema.get<bool>();
             return &node;
         }
-        if (!schema.is_object()) refuse(at, "must be an object or a boolean");
+        if (!schema.is_object()) refuse(outer, "must be an object or a boolean");
+        const auto inner = resources_.enter(schema, outer, is_extended_);
+        if (!inner) refuse(outer, inner.error().why);
         for (const auto& [keyword, value] : schema.items()) {
-            const std::string place = within(at, keyword);
-            if (lists(annotations, keyword) || keyword.starts_with("x-")) continue;
-            refuse_of_other_draft(keyword, place);
-            if (!read_structure(node, schema, keyword, value, place, level) &&
-                !read_value_keyword(node, keyword, value, place) &&
-                !read_array_keyword(node, schema, keyword, value, place, level) &&
-                !read_object_keyword(node, keyword, value, place, level)) {
-                refuse(place, "uses an unsupported keyword");
+            const SchemaPlace at = inner->within(keyword);
+            if (is_annotation(keyword)) {
+                read_annotation(node, keyword, value, at);
+                continue;
+            }
+            if (!is_extended_) require_basic_keyword(schema, keyword, at, &schema == &root_);
+            if (!read_structure(node, keyword, value, at) &&
+                !read_value_keyword(node, schema, keyword, value, at) &&
+                !read_array_keyword(node, schema, keyword, value, at) &&
+                !read_object_keyword(node, keyword, value, at)) {
+                read_unknown(keyword, at);
             }
         }
         return is_plain(schema) ? share_last(schema) : &node;
+    }
+
+    void read_annotation(Node& node, const std::string& keyword, const json& value,
+                         const SchemaPlace& at) {
+        if (keyword.starts_with("content")) ignored_.add("keyword", keyword, at);
+        if (keyword != "format") return;
+        const std::string name = value.is_string() ? value.get<std::string>() : value.type_name();
+        if (const StringFormat* format = is_extended_ ? find_string_format(name) : nullptr) {
+            made(node.of_text).format = format;
+        } else {
+            ignored_.add("format", name, at);
+        }
+    }
+
+    void read_unknown(const std::string& keyword, const SchemaPlace& at) {
+        // Without their targets, these would accept every value.
+        if (is_among(keyword, {"$dynamicRef", "$recursiveRef"}))
+            refuse(at, "uses an unsupported keyword; use $ref");
+        if (const auto intended = intended_keyword(keyword)) {
+            refuse(at, "uses an unsupported keyword; write '" + std::string(*intended) +
+                           "', or begin the name of your own keyword with 'x-'");
+        }
+        if (!is_extended_) refuse(at, "uses an unsupported keyword");
+        ignored_.add("keyword", keyword, at);
     }
 
     // It has no schemas within it, and refers to none.
@@ -131,7 +212,8 @@ private:
     Node::To share_last(const json& schema) {
         std::string rules;
         for (const auto& [keyword, value] : schema.items()) {
-            if (!lists(annotations, keyword)) rules += json(keyword).dump() + value.dump();
+            if (keyword == "format" || !is_annotation(keyword))
+                rules += json(keyword).dump() + value.dump();
         }
         const auto [first, is_new] = by_rules_.emplace(std::move(rules), nodes_.back().get());
         if (!is_new) nodes_.pop_back();
@@ -139,53 +221,61 @@ private:
     }
 
     // References, definitions, and what puts schemas together.
-    bool read_structure(Node& node, const json& schema, const std::string& keyword,
-                        const json& value, const std::string& at, std::size_t level) {
+    bool read_structure(Node& node, const std::string& keyword, const json& value,
+                        const SchemaPlace& at) {
         const auto sub = [&](Node::To& into) {
-            into = compile_at(value, at, level + 1);
+            into = compile_at(value, at);
             return true;
         };
         if (keyword == "$ref") {
-            if (draft_ == Draft::seven) refuse_siblings(schema, at);
-            resolve(node, value, at);
+            references_.push_back({&node, text(value, at), at});
             return true;
         }
-        if (keyword == "$schema" || keyword == "$id") {
-            if (&schema != &root_)
-                refuse(at, "is not allowed: $schema and $id are supported only at the root");
+        // SchemaResources has read those of them that matter.
+        if (is_among(keyword, {"$schema", "$id", "$anchor", "$dynamicAnchor", "$recursiveAnchor",
+                               "$vocabulary"}) ||
+            (keyword == "id" && at.draft == SchemaDraft::draft_04)) {
             return true;
         }
         if (keyword == "$defs" || keyword == "definitions") {
-            for (const auto& [name, each] : object(value, at).items())
-                compile_at(each, within(at, name), level + 1);
+            for (const auto& [name, each] : object(value, at).items()) {
+                // Some schemas describe their definitions in a string among them.
+                if (is_extended_ && each.is_string()) continue;
+                compile_at(each, at.within(name));
+            }
             return true;
         }
-        if (keyword == "allOf") return schemas(value, at, level, made(node.others).all_of);
-        if (keyword == "anyOf") return schemas(value, at, level, made(node.others).any_of);
-        if (keyword == "oneOf") return schemas(value, at, level, made(node.others).exactly_one_of);
+        if (keyword == "allOf") return schemas(value, at, made(node.others).all_of);
+        if (keyword == "anyOf") return schemas(value, at, made(node.others).any_of);
+        if (keyword == "oneOf") return schemas(value, at, made(node.others).exactly_one_of);
         if (keyword == "not") return sub(made(node.others).none_of);
         if (keyword == "if") return sub(made(node.others).condition);
         if (keyword == "then") return sub(made(node.others).when_so);
         if (keyword == "else") return sub(made(node.others).when_not_so);
+        if (keyword == "unevaluatedProperties") return sub(made(node.others).unevaluated_members);
+        if (keyword == "unevaluatedItems") return sub(made(node.others).unevaluated_items);
         return false;
     }
 
-    bool read_value_keyword(Node& node, const std::string& keyword, const json& value,
-                            const std::string& at) {
+    bool read_value_keyword(Node& node, const json& schema, const std::string& keyword,
+                            const json& value, const SchemaPlace& at) {
         if (keyword == "type") {
             read_types(node, value, at);
         } else if (keyword == "enum") {
-            made(node.listed).one_of_these = allowed(value, at);
+            read_enum(made(node.listed), value, at);
         } else if (keyword == "const") {
-            write_canonical(value, made(node.listed).only_this.emplace());
+            made(node.listed).only_this = canonical(value);
+            node.listed->shown = shortened(value.dump(), shown_values_bytes_max);
         } else if (keyword == "minimum") {
             made(node.of_number).minimum = number(value, at);
         } else if (keyword == "maximum") {
             made(node.of_number).maximum = number(value, at);
         } else if (keyword == "exclusiveMinimum") {
-            made(node.of_number).above = number(value, at);
+            made(node.of_number).above =
+                exclusive_bound(schema, "minimum", value, at).value_or(-Node::OfNumber::endless);
         } else if (keyword == "exclusiveMaximum") {
-            made(node.of_number).below = number(value, at);
+            made(node.of_number).below =
+                exclusive_bound(schema, "maximum", value, at).value_or(Node::OfNumber::endless);
         } else if (keyword == "multipleOf") {
             if (number(value, at) <= 0) refuse(at, "must be a number greater than 0");
             auto& multiple = made(made(node.of_number).multiple);
@@ -204,22 +294,22 @@ private:
     }
 
     bool read_array_keyword(Node& node, const json& schema, const std::string& keyword,
-                            const json& value, const std::string& at, std::size_t level) {
+                            const json& value, const SchemaPlace& at) {
         if (keyword == "items") {
             if (!value.is_array()) {
-                made(node.of_array).items = compile_at(value, at, level + 1);
-            } else if (draft_ == Draft::twenty) {
-                refuse(at, "must not be an array in draft 2020-12; use prefixItems");
+                made(node.of_array).items = compile_at(value, at);
+            } else if (schema.contains("prefixItems")) {
+                refuse(at, "must not be an array next to prefixItems");
             } else {
-                schemas(value, at, level, made(node.of_array).prefix_items);
+                schemas(value, at, made(node.of_array).prefix_items);
             }
         } else if (keyword == "additionalItems") {
             // Without a list of items it says nothing.
             const bool tuple = schema.contains("items") && schema.at("items").is_array();
-            const Node::To to = compile_at(value, at, level + 1);
+            const Node::To to = compile_at(value, at);
             if (tuple) made(node.of_array).items = to;
         } else if (keyword == "prefixItems") {
-            schemas(value, at, level, made(node.of_array).prefix_items);
+            schemas(value, at, made(node.of_array).prefix_items);
         } else if (keyword == "minItems") {
             made(node.of_array).items_min = count(value, at);
         } else if (keyword == "maxItems") {
@@ -228,7 +318,8 @@ private:
             if (!value.is_boolean()) refuse(at, "must be true or false");
             made(node.of_array).unique_items = value.get<bool>();
         } else if (keyword == "contains") {
-            made(node.of_array).contains = compile_at(value, at, level + 1);
+            made(node.of_array).contains = compile_at(value, at);
+            node.of_array->contains_evaluates = at.draft == SchemaDraft::draft_2020;
         } else if (keyword == "minContains") {
             made(node.of_array).contains_min = count(value, at);
         } else if (keyword == "maxContains") {
@@ -240,23 +331,23 @@ private:
     }
 
     bool read_object_keyword(Node& node, const std::string& keyword, const json& value,
-                             const std::string& at, std::size_t level) {
+                             const SchemaPlace& at) {
         if (keyword == "properties") {
             auto& members = made(node.of_object).members;
             members.reserve(value.size());
             for (const auto& [name, each] : object(value, at).items())
-                members.emplace_back(name, compile_at(each, within(at, name), level + 1));
+                members.emplace_back(name, compile_at(each, at.within(name)));
         } else if (keyword == "patternProperties") {
             for (const auto& [name, each] : object(value, at).items()) {
-                Pattern names = pattern(name, within(at, name));
+                Pattern names = pattern(name, at.within(name));
                 made(node.of_object)
                     .pattern_members.emplace_back(std::move(names),
-                                                  compile_at(each, within(at, name), level + 1));
+                                                  compile_at(each, at.within(name)));
             }
         } else if (keyword == "additionalProperties") {
-            made(node.of_object).further_members = compile_at(value, at, level + 1);
+            made(node.of_object).further_members = compile_at(value, at);
         } else if (keyword == "propertyNames") {
-            made(node.of_object).member_names = compile_at(value, at, level + 1);
+            made(node.of_object).member_names = compile_at(value, at);
         } else if (keyword == "required") {
             made(node.of_object).required = texts(value, at);
         } else if (keyword == "minProperties") {
@@ -266,13 +357,12 @@ private:
         } else if (keyword == "dependentRequired" || keyword == "dependentSchemas" ||
                    keyword == "dependencies") {
             for (const auto& [name, each] : object(value, at).items()) {
-                const std::string place = within(at, name);
+                const SchemaPlace place = at.within(name);
                 if (keyword == "dependentRequired" ||
                     (keyword == "dependencies" && each.is_array())) {
                     made(node.of_object).required_with.emplace_back(name, texts(each, place));
                 } else {
-                    made(node.others)
-                        .schema_with.emplace_back(name, compile_at(each, place, level + 1));
+                    made(node.others).schema_with.emplace_back(name, compile_at(each, place));
                 }
             }
         } else {
@@ -281,71 +371,62 @@ private:
         return true;
     }
 
-    void refuse_of_other_draft(const std::string& keyword, const std::string& at) const {
-        if (draft_ == Draft::twenty && lists(only_in_seven, keyword)) {
-            refuse(at, "uses a keyword that draft 2020-12 does not define; " +
-                           std::string(keyword == "dependencies"
-                                           ? "use dependentRequired or dependentSchemas"
-                                           : "use prefixItems and items"));
-        }
-        if (draft_ == Draft::seven && lists(only_in_twenty, keyword)) {
-            refuse(at, "uses a keyword that draft-07 does not define");
-        }
-    }
-
-    // Draft-07 does not look at what stands beside a reference. Who wrote it there believes that it
-    // counts.
-    static void refuse_siblings(const json& schema, const std::string& at) {
-        for (const auto& [keyword, value] : schema.items()) {
-            const bool harmless = keyword.starts_with('$') || keyword == "definitions" ||
-                                  lists(annotations, keyword) || keyword.starts_with("x-");
-            if (!harmless)
-                refuse(at, "has the sibling keyword '" + keyword + "', which draft-07 ignores");
-        }
-    }
-
-    // Only places within the schema: nothing is fetched from anywhere.
-    void resolve(Node& node, const json& value, const std::string& at) {
-        const std::string to = text(value, at);
-        if (!to.starts_with('#') || (to.size() > 1 && to[1] != '/')) {
-            refuse(at, "refers to '" + to + "'; a reference must be # followed by a JSON pointer");
-        }
-        const std::string place = percent_decode(std::string_view(to).substr(1)).value_or("?");
-        try {
-            references_.push_back({&node, &root_.at(json::json_pointer(place)), place});
-        } catch (const json::exception&) {
-            refuse(at, "refers to '" + to + "', which does not exist");
-        }
-    }
-
-    bool schemas(const json& value, const std::string& at, std::size_t level,
-                 std::vector<Node::To>& into) {
+    bool schemas(const json& value, const SchemaPlace& at, std::vector<Node::To>& into) {
         if (!value.is_array() || value.empty()) refuse(at, "must be a non-empty array of schemas");
         for (std::size_t i = 0; i < value.size(); ++i) {
-            into.push_back(compile_at(value[i], at + '/' + std::to_string(i), level + 1));
+            into.push_back(compile_at(value[i], at.within(std::to_string(i))));
         }
         return true;
     }
 
-    static std::string within(const std::string& at, const std::string& name) {
-        return at + '/' + pointer_segment(name);
-    }
     // Its members come in the order of their names.
-    static const json& object(const json& value, const std::string& at) {
+    static const json& object(const json& value, const SchemaPlace& at) {
         if (!value.is_object()) refuse(at, "must be an object");
         return value;
     }
 
-    static std::vector<std::string> allowed(const json& list, const std::string& at) {
-        if (!list.is_array()) refuse(at, "must be an array");
-        std::vector<std::string> all;
-        all.reserve(list.size());
-        for (const auto& each : list) write_canonical(each, all.emplace_back());
-        std::ranges::sort(all);
-        return all;
+    // A reference into a constant makes it a schema, too, so its bytes could be copied many times.
+    std::string canonical(const json& value) {
+        std::string bytes;
+        write_canonical(value, bytes);
+        if (is_extended_) grow(bytes.size() / 16);
+        return bytes;
     }
 
-    static void read_types(Node& node, const json& value, const std::string& at) {
+    void read_enum(Node::Listed& listed, const json& list, const SchemaPlace& at) {
+        if (!list.is_array()) refuse(at, "must be an array");
+        auto& all = listed.one_of_these.emplace();
+        all.reserve(list.size());
+        for (const auto& each : list) all.push_back(canonical(each));
+        std::ranges::sort(all);
+        if (!listed.only_this) listed.shown = first_values(list);
+    }
+
+    static constexpr std::size_t shown_values_bytes_max = 200;
+    static std::string first_values(const json& list) {
+        std::string shown = list.empty() ? "none" : "";
+        std::size_t count = 0;
+        for (; count < list.size() && shown.size() < shown_values_bytes_max; ++count)
+            shown +=
+                (count == 0 ? "" : ", ") + shortened(list[count].dump(), shown_values_bytes_max);
+        if (count < list.size()) shown += " and " + std::to_string(list.size() - count) + " more";
+        shown.shrink_to_fit();
+        return shown;
+    }
+
+    // In draft-04, the keyword is a flag that makes the inclusive bound exclusive.
+    static std::optional<long double> exclusive_bound(const json& schema,
+                                                      const std::string& inclusive,
+                                                      const json& value, const SchemaPlace& at) {
+        if (!value.is_boolean()) return number(value, at);
+        if (!value.get<bool>()) return std::nullopt;
+        const auto bound = schema.find(inclusive);
+        if (bound == schema.end() || !bound->is_number())
+            refuse(at, "must be a number, or have a number in '" + inclusive + "' next to it");
+        return number(*bound, at);
+    }
+
+    static void read_types(Node& node, const json& value, const SchemaPlace& at) {
         const json list = value.is_array() ? value : json::array({value});
         if (list.empty()) refuse(at, "must name at least one type");
         for (const auto& each : list) {
@@ -356,29 +437,30 @@ private:
         }
     }
 
-    static long double number(const json& value, const std::string& at) {
+    static long double number(const json& value, const SchemaPlace& at) {
         if (!value.is_number()) refuse(at, "must be a number");
         return value.get<long double>();
     }
-    static std::uint64_t count(const json& value, const std::string& at) {
+    static std::uint64_t count(const json& value, const SchemaPlace& at) {
         const long double given = number(value, at);
         if (given < 0 || given > 9007199254740991.0L || std::floor(given) != given) {
             refuse(at, "must be a non-negative integer");
         }
         return static_cast<std::uint64_t>(given);
     }
-    static std::string text(const json& value, const std::string& at) {
+    static std::string text(const json& value, const SchemaPlace& at) {
         if (!value.is_string()) refuse(at, "must be a string");
         return value.get<std::string>();
     }
-    static std::vector<std::string> texts(const json& value, const std::string& at) {
+    static std::vector<std::string> texts(const json& value, const SchemaPlace& at) {
         if (!value.is_array()) refuse(at, "must be an array");
         std::vector<std::string> all;
         for (const auto& each : value) all.push_back(text(each, at));
         return all;
     }
-    Pattern pattern(const std::string& text, const std::string& at) {
-        auto compiled = Pattern::compile(text);
+    Pattern pattern(const std::string& text, const SchemaPlace& at) {
+        auto compiled = Pattern::compile(
+            text, is_extended_ ? Pattern::Syntax::extended : Pattern::Syntax::basic);
         if (!compiled) refuse(at, "has a pattern that " + compiled.error().why);
         grow(compiled->size());
         return *std::move(compiled);
@@ -386,43 +468,56 @@ private:
 
     // A schema that asks about the same value whether it fits that very schema has no answer.
     void refuse_circles() const {
+        // A chain of references can be too long for recursion.
         std::map<Node::To, bool> done;  // False: on the way.
-        const std::function<void(Node::To)> visit = [&](Node::To node) {
-            const auto [at, fresh] = done.emplace(node, false);
-            if (!fresh && at->second) return;
-            if (!fresh)
-                refuse("", "contains a circular reference that never descends into the value");
-            for (const Node::To next : node->in_place()) visit(next);
-            done[node] = true;
-        };
-        for (const auto& node : nodes_) visit(node.get());
+        std::vector<std::pair<Node::To, std::vector<Node::To>>> way{{nullptr, {}}};
+        for (const auto& node : nodes_) way.front().second.push_back(node.get());
+        while (!way.empty()) {
+            auto& [node, ahead] = way.back();
+            if (ahead.empty()) {
+                done[node] = true;
+                way.pop_back();
+                continue;
+            }
+            const Node::To next = ahead.back();
+            ahead.pop_back();
+            const auto [at, fresh] = done.emplace(next, false);
+            if (!fresh && !at->second)
+                refuse({}, "contains a circular reference that never descends into the value");
+            if (fresh) way.emplace_back(next, next->in_place());
+        }
     }
 
     const json& root_;
     std::size_t size_ = 0;
-    Draft draft_ = Draft::twenty;
+    bool is_extended_;
+    SchemaResources resources_;
+    IgnoredParts ignored_;
     std::vector<std::unique_ptr<Node>> nodes_;
     std::map<const json*, Node::To> by_place_;
     std::map<std::string, Node::To> by_rules_;
     struct Reference {
         Node* from{};
-        const json* to{};
-        std::string at{};
+        std::string uri{};
+        SchemaPlace at{};
     };
     std::vector<Reference> references_;  // Followed later, so that no chain of them goes deep.
 };
 
 }  // namespace
 
-Result<JsonSchema, Unfit> JsonSchema::compile(std::string_view text) {
+Result<JsonSchema, Unfit> JsonSchema::compile(std::string_view text, Dialect dialect) {
     if (text.empty()) return Unfit{"the schema is missing"};
     const auto read = read_strictly(text, levels_max);
     if (const auto* unfit = std::get_if<Unfit>(&read)) return Unfit{"the schema " + unfit->why};
     try {
         JsonSchema schema;
-        schema.nodes_ = std::make_shared<const Nodes>(Compiler(std::get<json>(read)).compile());
+        Compiler compiler(std::get<json>(read), dialect);
+        schema.nodes_ = std::make_shared<const Nodes>(compiler.compile());
+        schema.not_enforced_ = compiler.not_enforced();
         schema.bytes_ = schema.nodes_->capacity() * sizeof(Nodes::value_type);
         for (const auto& node : *schema.nodes_) schema.bytes_ += node->bytes();
+        for (const auto& line : schema.not_enforced_) schema.bytes_ += sizeof(line) + line.size();
         return schema;
     } catch (const Refusal& refusal) {
         return Unfit{refusal.why};

@@ -29,14 +29,21 @@ inline constexpr std::string_view too_much_effort = "is too expensive to validat
 
 struct SchemaNode;
 
-// A JSON Schema (draft-07 or 2020-12, as docs/http-api.md says), ready to judge values. A schema
-// and a value may both come from somebody who means ill: every step is counted, and a value that
-// takes too many is no better than one that does not fit. Immutable; shared between threads.
+// A compiled JSON Schema (docs/schemas.md). Neither a schema nor a value is trusted: every step is
+// counted, and a value that takes too many is invalid. Immutable; shared between threads.
 class JsonSchema {
 public:
     static constexpr std::size_t levels_max = 64;
     static constexpr std::size_t reasons_max = 10;
-    static constexpr std::size_t size_max = 1 << 16;  // Schemas within it, steps of its patterns.
+    // These limit the number of subschemas plus the steps of all patterns.
+    static constexpr std::size_t size_max = 1 << 16;
+    static constexpr std::size_t extended_size_max = 1 << 18;
+
+    // A stored schema is always read in the dialect in which it was set, so it keeps its meaning.
+    enum class Dialect : std::uint8_t {
+        basic,     // Up to format level 8. Its rules must not change.
+        extended,  // From format level 9 on.
+    };
 
     // Why a value does not fit, and the place in it (RFC 6901).
     struct Reason {
@@ -45,8 +52,11 @@ public:
         bool operator==(const Reason&) const = default;
     };
 
-    // Refuses what it could not hold a value to: keywords that it does not know among them.
-    static Result<JsonSchema, Unfit> compile(std::string_view text);
+    static Result<JsonSchema, Unfit> compile(std::string_view text,
+                                             Dialect dialect = Dialect::extended);
+
+    // Describes the keywords and formats of the schema that have no effect on validation.
+    const std::vector<std::string>& not_enforced() const { return not_enforced_; }
 
     // Empty: the value, which is JSON, fits. What it took is taken from `effort`; what would take
     // more than is left does not fit.
@@ -60,6 +70,7 @@ private:
     using Nodes = std::vector<std::unique_ptr<Node>>;
 
     std::shared_ptr<const Nodes> nodes_;  // The first is the root.
+    std::vector<std::string> not_enforced_;
     std::size_t bytes_{};
 };
 

@@ -52,15 +52,6 @@ std::string names_of(std::uint8_t types) {
     return text;
 }
 
-// Names may be as long as a value.
-constexpr std::size_t shown_max = 500;
-std::string shortened(const std::string& text) {
-    if (text.size() <= shown_max) return text;
-    std::size_t end = shown_max;
-    while (!starts_character(text[end])) --end;
-    return text.substr(0, end) + "…";
-}
-
 std::string shown(long double number) {
     // A double would round a whole number above 2^53.
     if (number == std::floor(number) && std::fabs(number) < 0x1p64L) {
@@ -70,6 +61,19 @@ std::string shown(long double number) {
     std::string text;
     write_canonical(json(static_cast<double>(number)), text);
     return text;
+}
+
+// Tells for each item or member of a value, in their order, whether a keyword has evaluated it.
+// It is null unless an enclosing unevaluatedProperties or unevaluatedItems needs it.
+using Evaluated = std::vector<bool>;
+
+void mark_evaluated(Evaluated* evaluated, std::size_t child) {
+    if (evaluated != nullptr) (*evaluated)[child] = true;
+}
+
+Node::To unevaluated_rule(const Node& node, const json& value) {
+    if (!node.others || !value.is_structured()) return nullptr;
+    return value.is_object() ? node.others->unevaluated_members : node.others->unevaluated_items;
 }
 
 class Judge {
@@ -92,18 +96,52 @@ private:
     }
 
     // `tells`: what does not fit is to be told, and not just asked.
-    bool fits(const Node& node, const json& value, bool tells) {
+    bool fits(const Node& node, const json& value, bool tells, Evaluated* evaluated = nullptr) {
         if (++deep_ > deep_max) {
             throw EffortSpent{
                 "cannot be validated: the schema or the value is too deep (more than 512 nested "
                 "subschemas)"};
         }
-        const bool good = fits_keywords(node, value, tells);
+        const bool good = unevaluated_rule(node, value) == nullptr
+                              ? fits_keywords(node, value, tells, evaluated)
+                              : fits_with_unevaluated(node, value, tells, evaluated);
         --deep_;
         return good;
     }
 
-    bool fits_keywords(const Node& node, const json& value, bool tells) {
+    Evaluated none_evaluated(const json& value) {
+        spend(5 + value.size());
+        return Evaluated(value.size());
+    }
+
+    bool fits_with_unevaluated(const Node& node, const json& value, bool tells, Evaluated* outer) {
+        if (outer != nullptr) outer->assign(value.size(), true);
+        Evaluated evaluated = none_evaluated(value);
+        if (!fits_keywords(node, value, tells, &evaluated)) return false;
+        const Node& rule = *unevaluated_rule(node, value);
+        bool good = true;
+        std::size_t i = 0;
+        for (auto child = value.begin(); child != value.end(); ++child, ++i) {
+            if (evaluated[i]) continue;
+            good &= value.is_object() ? fits_further_member(rule, child.key(), *child, tells)
+                                      : fits_at(rule, *child, {.index = i}, tells);
+            if (!good && (!tells || has_told_all())) break;
+        }
+        return good;
+    }
+
+    // A schema that may fail without failing its parent evaluates children only if it matches.
+    bool matches(const Node& node, const json& value, Evaluated* evaluated) {
+        if (evaluated == nullptr) return fits(node, value, false);
+        Evaluated own = none_evaluated(value);
+        if (!fits(node, value, false, &own)) return false;
+        for (std::size_t i = 0; i < own.size(); ++i) {
+            if (own[i]) mark_evaluated(evaluated, i);
+        }
+        return true;
+    }
+
+    bool fits_keywords(const Node& node, const json& value, bool tells, Evaluated* evaluated) {
         spend(10);
         if (node.constant) return *node.constant || no(tells, "is not allowed");
         bool good = fits_itself(node, value, tells);
@@ -116,14 +154,14 @@ private:
             good &= fits_text(*node.of_text, value.get_ref<const std::string&>(), tells);
         }
         if (goes_on() && node.of_array && value.is_array()) {
-            good &= fits_array(*node.of_array, value, tells);
+            good &= fits_array(*node.of_array, value, tells, evaluated);
         }
         if (goes_on() && node.of_object && value.is_object()) {
-            good &= fits_object(*node.of_object, value, tells);
+            good &= fits_object(*node.of_object, value, tells, evaluated);
         }
         if (!goes_on()) return false;
-        if (node.reference != nullptr) good &= fits(*node.reference, value, tells);
-        if (node.others) good &= fits_others(*node.others, value, tells);
+        if (node.reference != nullptr) good &= fits(*node.reference, value, tells, evaluated);
+        if (node.others) good &= fits_others(*node.others, value, tells, evaluated);
         return good;
     }
 
@@ -132,12 +170,14 @@ private:
             return no(tells, [&] { return "must be of type " + names_of(node.types); });
         }
         if (!node.listed) return true;
-        const auto& [one_of_these, only_this] = *node.listed;
+        const auto& [one_of_these, only_this, values] = *node.listed;
         const std::string& canonical = canonical_of(value);
         const bool allowed =
             (!one_of_these || std::ranges::binary_search(*one_of_these, canonical)) &&
             (!only_this || *only_this == canonical);
-        return allowed || no(tells, "must be one of the allowed values");
+        return allowed || no(tells, [&] {
+                   return (only_this ? "must be " : "must be one of the allowed values: ") + values;
+               });
     }
 
     // Written once, however many ask. The value stays where it is.
@@ -184,7 +224,19 @@ private:
         if (rules.pattern && !is_found(*rules.pattern, text)) {
             good = no(tells, "must match the pattern");
         }
+        if (rules.format != nullptr && !has_format(*rules.format, text)) {
+            good = no(tells, [&] {
+                return "must have the format " + std::string(rules.format->name) + ", such as " +
+                       std::string(rules.format->example);
+            });
+        }
         return good;
+    }
+
+    bool has_format(const StringFormat& format, const std::string& text) {
+        if (format.pattern && !is_found(*format.pattern, text)) return false;
+        spend(20 + text.size() * format.effort_per_byte);
+        return format.check == nullptr || format.check(text);
     }
 
     bool is_found(const Pattern& pattern, const std::string& text) {
@@ -194,7 +246,8 @@ private:
         return is_found;
     }
 
-    bool fits_array(const Node::OfArray& rules, const json& value, bool tells) {
+    bool fits_array(const Node::OfArray& rules, const json& value, bool tells,
+                    Evaluated* evaluated) {
         const std::uint64_t size = value.size();
         const std::uint64_t least = rules.items_min, most = rules.items_max;
         bool good = meets(size >= least, "has too few items; the minimum is ", least, tells);
@@ -203,10 +256,11 @@ private:
             const bool in_prefix = i < rules.prefix_items.size();
             const Node::To to = in_prefix ? rules.prefix_items[i] : rules.items;
             if (to == nullptr) break;
+            mark_evaluated(evaluated, i);
             good &= fits_at(*to, value[i], {.index = i}, tells);
         }
         if (rules.unique_items) good &= has_no_item_twice(value, tells);
-        if (rules.contains != nullptr) good &= contains_enough(rules, value, tells);
+        if (rules.contains != nullptr) good &= contains_enough(rules, value, tells, evaluated);
         return good;
     }
 
@@ -222,16 +276,22 @@ private:
         return true;
     }
 
-    bool contains_enough(const Node::OfArray& rules, const json& value, bool tells) {
+    bool contains_enough(const Node::OfArray& rules, const json& value, bool tells,
+                         Evaluated* evaluated) {
         std::uint64_t count = 0;
-        for (const auto& item : value) count += fits(*rules.contains, item, false) ? 1U : 0U;
+        for (std::size_t i = 0; i < value.size(); ++i) {
+            if (!fits(*rules.contains, value[i], false)) continue;
+            ++count;
+            if (rules.contains_evaluates) mark_evaluated(evaluated, i);
+        }
         if (count < rules.contains_min)
             return no(tells, "has too few items that match the 'contains' schema");
         const bool many = count > rules.contains_max;
         return !many || no(tells, "has too many items that match the 'contains' schema");
     }
 
-    bool fits_object(const Node::OfObject& rules, const json& value, bool tells) {
+    bool fits_object(const Node::OfObject& rules, const json& value, bool tells,
+                     Evaluated* evaluated) {
         const std::uint64_t size = value.size();
         const std::uint64_t least = rules.members_min, most = rules.members_max;
         bool good = meets(size >= least, "has too few properties; the minimum is ", least, tells);
@@ -247,9 +307,13 @@ private:
             if (!goes_on()) break;
             if (has(value, name)) good &= has_with(value, name, needed, tells);
         }
+        std::size_t index = 0;
         for (const auto& [name, member] : value.get_ref<const json::object_t&>()) {
             if (!goes_on()) break;
-            good &= fits_member(rules, name, member, tells);
+            bool known = false;
+            good &= fits_member(rules, name, member, tells, known);
+            if (known || rules.further_members != nullptr) mark_evaluated(evaluated, index);
+            ++index;
         }
         return good;
     }
@@ -274,11 +338,11 @@ private:
         return good;
     }
 
+    // Sets `known` if `properties` or `patternProperties` applies to the member.
     bool fits_member(const Node::OfObject& rules, const std::string& name, const json& member,
-                     bool tells) {
+                     bool tells, bool& known) {
         spend(10 + name.size() / 8);
         bool good = true;
-        bool known = false;
         const auto at = std::ranges::lower_bound(rules.members, name, {},
                                                  &Node::ByName<Node::To>::value_type::first);
         if (at != rules.members.end() && at->first == name) {
@@ -291,18 +355,18 @@ private:
             good &= fits_at(*to, member, {.name = &name}, tells);
         }
         if (!known && rules.further_members != nullptr) {
-            const auto only = rules.further_members->constant;
-            if (only == false) {
-                good = no(tells,
-                          [&] { return "has a property that is not allowed: " + quoted(name); });
-            } else {
-                good &= fits_at(*rules.further_members, member, {.name = &name}, tells);
-            }
+            good &= fits_further_member(*rules.further_members, name, member, tells);
         }
         if (rules.member_names != nullptr && !fits(*rules.member_names, as_value(name), false)) {
             good = no(tells, [&] { return "has an invalid property name: " + quoted(name); });
         }
         return good;
+    }
+
+    bool fits_further_member(const Node& rule, const std::string& name, const json& member,
+                             bool tells) {
+        if (rule.constant != false) return fits_at(rule, member, {.name = &name}, tells);
+        return no(tells, [&] { return "has a property that is not allowed: " + quoted(name); });
     }
 
     static std::string quoted(const std::string& text) { return "'" + text + "'"; }
@@ -314,17 +378,20 @@ private:
         return at->second;
     }
 
-    bool fits_others(const Node::Others& rules, const json& value, bool tells) {
+    bool fits_others(const Node::Others& rules, const json& value, bool tells,
+                     Evaluated* evaluated) {
         bool good = true;
-        for (const Node::To to : rules.all_of) good &= fits(*to, value, tells);
+        const auto is_match = [&](Node::To to) { return matches(*to, value, evaluated); };
+        for (const Node::To to : rules.all_of) good &= fits(*to, value, tells, evaluated);
         if (!rules.any_of.empty()) {
-            const bool any = std::ranges::any_of(
-                rules.any_of, [&](Node::To to) { return fits(*to, value, false); });
+            // Every schema that matches evaluates children, so the first is not always enough.
+            const bool any = evaluated == nullptr
+                                 ? std::ranges::any_of(rules.any_of, is_match)
+                                 : std::ranges::count_if(rules.any_of, is_match) > 0;
             if (!any) good = no(tells, "must match at least one schema in anyOf");
         }
         if (!rules.exactly_one_of.empty()) {
-            const auto count = std::ranges::count_if(
-                rules.exactly_one_of, [&](Node::To to) { return fits(*to, value, false); });
+            const auto count = std::ranges::count_if(rules.exactly_one_of, is_match);
             if (count == 0)
                 good = no(tells, "must match exactly one schema in oneOf, but matches none");
             if (count > 1)
@@ -334,13 +401,12 @@ private:
             good = no(tells, "must not match the schema in 'not'");
         }
         if (rules.condition != nullptr) {
-            const Node::To then =
-                fits(*rules.condition, value, false) ? rules.when_so : rules.when_not_so;
-            if (then != nullptr) good &= fits(*then, value, tells);
+            const Node::To then = is_match(rules.condition) ? rules.when_so : rules.when_not_so;
+            if (then != nullptr) good &= fits(*then, value, tells, evaluated);
         }
         if (value.is_object()) {
             for (const auto& [name, to] : rules.schema_with) {
-                if (has(value, name)) good &= fits(*to, value, tells);
+                if (has(value, name)) good &= fits(*to, value, tells, evaluated);
             }
         }
         return good;
@@ -363,9 +429,9 @@ private:
         std::string text;
         for (const Step& step : way_) {
             // More of a name would not be shown.
-            text +=
-                '/' + (step.name != nullptr ? pointer_segment(step.name->substr(0, shown_max + 1))
-                                            : std::to_string(step.index));
+            text += '/' + (step.name != nullptr
+                               ? pointer_segment(step.name->substr(0, shown_bytes_max + 1))
+                               : std::to_string(step.index));
         }
         return shortened(text);
     }

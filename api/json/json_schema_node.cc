@@ -1,5 +1,7 @@
 #include "api/json/json_schema_node.h"
 
+#include "base/utf8.h"
+
 namespace gavel::api {
 namespace {
 
@@ -20,7 +22,7 @@ private:
     }
     static std::size_t of(const Pattern& pattern) { return pattern.bytes(); }
     static std::size_t of(const Node::Listed& rules) {
-        return of_all(rules.one_of_these, rules.only_this);
+        return of_all(rules.one_of_these, rules.only_this, rules.shown);
     }
     static std::size_t of(const Node::OfNumber::Multiple& multiple) { return of(multiple.shown); }
     static std::size_t of(const Node::OfNumber& rules) { return of(rules.multiple); }
@@ -55,6 +57,13 @@ private:
 };
 
 }  // namespace
+
+std::string shortened(const std::string& text, std::size_t bytes_max) {
+    if (text.size() <= bytes_max) return text;
+    std::size_t end = bytes_max;
+    while (!starts_character(text[end])) --end;
+    return text.substr(0, end) + "…";
+}
 
 std::vector<SchemaNode::To> SchemaNode::in_place() const {
     std::vector<To> all{reference};

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/json/json_canonical.h"
+#include "api/json/json_schema_formats.h"
 #include "api/json/pattern.h"
 
 // What the sources of JsonSchema share. Not for others.
@@ -29,6 +30,10 @@ enum class JsonType : std::uint8_t {
 inline constexpr std::array json_type_names{"null",   "boolean", "integer", "number",
                                             "string", "array",   "object"};
 
+// Names may be as long as a value, so messages show only their beginning.
+inline constexpr std::size_t shown_bytes_max = 500;
+std::string shortened(const std::string& text, std::size_t bytes_max = shown_bytes_max);
+
 // A schema within a schema. Others that it names belong to the whole, and may name it in turn.
 // Most have one or two keywords, so each group of keywords takes memory only where it is used.
 struct SchemaNode {
@@ -40,6 +45,7 @@ struct SchemaNode {
     struct Listed {
         std::optional<std::vector<std::string>> one_of_these{};  // Sorted.
         std::optional<std::string> only_this{};
+        std::string shown{};  // The first of the values, as JSON.
     };
     struct OfNumber {
         struct Multiple {
@@ -53,10 +59,12 @@ struct SchemaNode {
     struct OfText {
         std::uint64_t length_min = 0, length_max = UINT64_MAX;
         std::unique_ptr<Pattern> pattern{};
+        const StringFormat* format{};
     };
     struct OfArray {
         std::uint64_t items_min = 0, items_max = UINT64_MAX;
         bool unique_items{};
+        bool contains_evaluates{};  // Items that match `contains` count as evaluated.
         std::vector<To> prefix_items{};
         To items{};  // Those behind the prefix.
         To contains{};
@@ -77,6 +85,8 @@ struct SchemaNode {
         To none_of{};
         To condition{}, when_so{}, when_not_so{};
         ByName<To> schema_with{};
+        // These apply to the children that no other keyword, here or in those schemas, evaluated.
+        To unevaluated_members{}, unevaluated_items{};
     };
 
     std::optional<bool> constant{};  // The schemas true and false.

@@ -17,6 +17,14 @@ bool is_word(char32_t c) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
+// Decodes the character that ends at `at`, and moves `at` to its start.
+char32_t previous_code_point(std::string_view text, std::size_t& at) {
+    --at;
+    while (at > 0 && !starts_character(text[at])) --at;
+    std::size_t start = at;
+    return next_code_point(text, start);
+}
+
 }  // namespace
 
 bool Pattern::Set::has(char32_t c) const {
@@ -30,24 +38,35 @@ bool Pattern::Set::has(char32_t c) const {
 // written, so what a quantifier demands too often of too much costs nothing.
 class PatternCompiler {
 public:
-    explicit PatternCompiler(std::string_view text) : text_(text) {}
+    PatternCompiler(std::string_view text, Pattern::Syntax syntax)
+        : text_(text), is_extended_(syntax == Pattern::Syntax::extended) {}
+
+    bool may_be_valid() {
+        parse();
+        return error_.empty() || lacks_support_;
+    }
 
     Result<Pattern, Unfit> compile() {
-        if (text_.size() > Pattern::text_bytes_max) return Unfit{"is longer than 1024 bytes"};
-        if (!valid_utf8(text_)) return Unfit{"is not valid UTF-8"};
-        const Part whole = alternatives(0);
-        if (error_.empty() && at_ < text_.size()) fail("has an unmatched ')'");
+        const Part whole = parse();
         if (!error_.empty()) return Unfit{error_};
         Pattern pattern;
-        pattern.program_.reserve(whole.size + 1);
+        pattern.program_.reserve(whole.size + 1 + lookaround_steps_);
         write(whole, pattern.program_);
         pattern.program_.push_back({.kind = Kind::found});
+        for (auto& [body, is_ahead] : lookarounds_) {
+            pattern.lookarounds_.push_back({here(pattern.program_), is_ahead});
+            if (is_ahead) reverse(body);
+            write(body, pattern.program_);
+            pattern.program_.push_back({.kind = Kind::found});
+        }
         pattern.sets_ = std::move(sets_);
         for (const auto& set : pattern.sets_) pattern.ranges_ += set.ranges.size();
         for (const auto& step : pattern.program_) {
             const bool takes = step.kind == Kind::take;
             pattern.price_ += 1 + (takes ? pattern.sets_[step.set].looks() : 0U);
         }
+        // A search that gives up between two passes must not have taken more than its price.
+        if (!lookarounds_.empty()) pattern.price_ += pattern.program_.size() / 16;
         return pattern;
     }
 
@@ -71,14 +90,43 @@ private:
         std::uint64_t size{};  // In steps; never more than a pattern may have.
     };
 
+    struct Lookaround {
+        Part body{};
+        bool is_ahead{};
+    };
+
+    std::size_t steps_max() const {
+        return is_extended_ ? Pattern::extended_size_max : Pattern::size_max;
+    }
+
+    Part parse() {
+        const std::size_t bytes_max =
+            is_extended_ ? Pattern::extended_text_bytes_max : Pattern::text_bytes_max;
+        if (text_.size() > bytes_max)
+            unsupported("is longer than " + std::to_string(bytes_max) + " bytes");
+        if (!valid_utf8(text_)) fail("is not valid UTF-8");
+        Part whole = alternatives(0);
+        if (!done()) fail("has an unmatched ')'");
+        if (whole.size + lookaround_steps_ > steps_max()) too_large();
+        return whole;
+    }
+
+    // The text may be a valid expression for other programs.
+    void unsupported(std::string why) {
+        if (error_.empty()) lacks_support_ = true;
+        fail(std::move(why));
+    }
+    void too_large() {
+        unsupported("is too large: it has more than " + std::to_string(steps_max()) + " steps");
+    }
     void fail(std::string why) {
         if (error_.empty()) error_ = std::move(why);
         at_ = text_.size();
     }
     // Of what may be too large, nothing is left.
     Part bounded(Part part) {
-        if (part.size <= Pattern::size_max) return part;
-        fail("is too large: it has more than " + std::to_string(Pattern::size_max) + " steps");
+        if (part.size <= steps_max()) return part;
+        too_large();
         return {};
     }
     bool done() const { return at_ >= text_.size(); }
@@ -86,6 +134,11 @@ private:
         if (done() || text_[at_] != c) return false;
         ++at_;
         return true;
+    }
+
+    static void reverse(Part& part) {
+        if (part.kind == Part::Kind::sequence) std::ranges::reverse(part.parts);
+        for (Part& each : part.parts) reverse(each);
     }
 
     // Entered at the first step, and left behind the last.
@@ -192,7 +245,7 @@ private:
             times.endless = true;
         } else if (take('?')) {
             times.least = 0;
-        } else if (take('{')) {
+        } else if (!is_at_literal_brace() && take('{')) {
             if (!counted(times)) {
                 fail(
                     "has a '{' that does not start {N}, {N,} or {N,M}; write \\{ for a literal "
@@ -224,9 +277,17 @@ private:
         value = 0;
         for (; !done() && text_[at_] >= '0' && text_[at_] <= '9'; ++at_) {
             value = std::min<std::uint64_t>(value * 10 + static_cast<unsigned>(text_[at_] - '0'),
-                                            Pattern::size_max + 1);
+                                            steps_max() + 1);
         }
         return at_ > begin;
+    }
+
+    // A brace that no digit follows cannot start a quantifier, as in `^\${\w+}$`. Other dialects
+    // read `{,3}` as one, so that stays an error.
+    bool is_at_literal_brace() const {
+        const auto rest = text_.substr(at_);
+        return is_extended_ && rest.starts_with('{') &&
+               (rest.size() == 1 || !std::string_view("0123456789,").contains(rest[1]));
     }
 
     bool counted(Times& times) {
@@ -250,8 +311,9 @@ private:
             if (take('B')) return one(Kind::no_edge);
             return one(Kind::take, set_of(escape()));
         }
+        const bool is_literal = is_at_literal_brace();
         const char32_t c = next_code_point(text_, at_);
-        if (c == '*' || c == '+' || c == '?' || c == '{') {
+        if (c == '*' || c == '+' || c == '?' || (c == '{' && !is_literal)) {
             fail("has a quantifier with nothing to repeat");
         }
         return one(Kind::take, set_of({.ranges = {{c, c}}}));
@@ -259,18 +321,44 @@ private:
 
     Part group(unsigned depth) {
         if (depth >= groups_deep_max) {
-            fail("nests groups more than 64 levels deep");
+            unsupported("nests groups more than 64 levels deep");
             return {};
         }
-        if (take('?') && !take(':')) {
-            fail(
+        if (!take('?') || take(':')) return group_body(depth);
+        if (!is_extended_) {
+            unsupported(
                 "uses a lookahead, a lookbehind or a named group; only (…) and (?:…) are "
                 "supported");
             return {};
         }
+        const bool is_ahead = !take('<');
+        if (take('=')) return lookaround({group_body(depth), is_ahead}, Kind::around);
+        if (take('!')) return lookaround({group_body(depth), is_ahead}, Kind::not_around);
+        if (!is_ahead && take_group_name()) return group_body(depth);
+        unsupported("has an unsupported kind of group, such as one with flags");
+        return {};
+    }
+
+    Part group_body(unsigned depth) {
         Part part = alternatives(depth + 1);
         if (!take(')')) fail("has an unmatched '('");
         return part;
+    }
+
+    bool take_group_name() {
+        const std::size_t begin = at_;
+        while (!done() && is_word(static_cast<unsigned char>(text_[at_]))) ++at_;
+        return at_ > begin && take('>');
+    }
+
+    Part lookaround(Lookaround around, Kind kind) {
+        if (lookarounds_.size() == Pattern::lookarounds_max) {
+            unsupported("has more than 16 lookaheads and lookbehinds");
+            return {};
+        }
+        lookaround_steps_ += around.body.size + 1;
+        lookarounds_.push_back(std::move(around));
+        return one(kind, static_cast<std::uint32_t>(lookarounds_.size() - 1));
     }
 
     std::uint32_t set_of(Pattern::Set set) {
@@ -387,7 +475,7 @@ private:
                 break;
         }
         if (is_word(c) || c > 0x7E) {
-            fail(
+            unsupported(
                 "has an unsupported escape; the supported escapes are \\d \\w \\s \\b, their "
                 "negations, \\t \\n \\r \\f \\v \\xHH \\uHHHH, and escaped punctuation");
         }
@@ -395,6 +483,7 @@ private:
     }
     // A character beyond U+FFFF is written as two escapes, a surrogate pair.
     char32_t code_point() {
+        if (is_extended_ && take('{')) unsupported("has an unsupported escape: \\u{…}");
         const char32_t high = hexadecimal(4);
         if (high < 0xD800 || high > 0xDBFF || !text_.substr(at_).starts_with("\\u")) return high;
         const std::size_t behind = at_;
@@ -422,18 +511,26 @@ private:
     }
 
     std::string_view text_;
+    bool is_extended_;
     std::size_t at_ = 0;
     std::string error_;
+    bool lacks_support_ = false;  // Of `error_`.
+    std::vector<Lookaround> lookarounds_;
+    std::size_t lookaround_steps_ = 0;
     std::vector<Pattern::Set> sets_;
 };
 
-Result<Pattern, Unfit> Pattern::compile(std::string_view text) {
-    return PatternCompiler(text).compile();
+Result<Pattern, Unfit> Pattern::compile(std::string_view text, Syntax syntax) {
+    return PatternCompiler(text, syntax).compile();
+}
+
+bool Pattern::may_be_valid(std::string_view text) {
+    return PatternCompiler(text, Syntax::extended).may_be_valid();
 }
 
 // Steps that wait for a character, each once.
 struct Pattern::Threads {
-    explicit Threads(std::size_t size) : seen(size) {}
+    Threads(std::size_t size, std::uint64_t allowed) : seen(size), looks_max(allowed) {}
     void clear() {
         waiting.clear();
         ++round;
@@ -443,10 +540,14 @@ struct Pattern::Threads {
     std::vector<std::uint32_t> ahead{};
     std::uint32_t round = 1;
     std::uint64_t looks = 0;
+    std::uint64_t looks_max;
+    std::vector<std::uint16_t> arounds{};  // Place::arounds by offset; empty without lookarounds.
 };
 
-// Reaches what no character is needed for. True: the pattern is found.
+// Reaches what no character is needed for. True: the pattern is found. A lookaround needs all
+// matches, so only a match of the whole pattern, whose steps come first, ends this early.
 bool Pattern::follow(std::uint32_t from, const Place& place, Threads& into) const {
+    bool is_found = false;
     into.ahead.assign(1, from);
     while (!into.ahead.empty()) {
         const std::uint32_t at = into.ahead.back();
@@ -457,7 +558,9 @@ bool Pattern::follow(std::uint32_t from, const Place& place, Threads& into) cons
         const Step& step = program_[at];
         switch (step.kind) {
             case Step::Kind::found:
-                return true;
+                if (lookarounds_.empty() || at < lookarounds_.front().first_step) return true;
+                is_found = true;
+                continue;
             case Step::Kind::take:
                 into.waiting.push_back(at);
                 continue;
@@ -476,42 +579,65 @@ bool Pattern::follow(std::uint32_t from, const Place& place, Threads& into) cons
             case Step::Kind::no_edge:
                 if (place.at_edge) continue;
                 break;
+            case Step::Kind::around:
+            case Step::Kind::not_around:
+                if (((place.arounds >> step.set & 1) != 0) != (step.kind == Step::Kind::around))
+                    continue;
+                break;
         }
         into.ahead.push_back(step.next);
     }
-    return false;
+    return is_found;
 }
 
 std::size_t Pattern::bytes() const {
-    std::size_t bytes = program_.capacity() * sizeof(Step) + sets_.capacity() * sizeof(Set);
+    std::size_t bytes = program_.capacity() * sizeof(Step) + sets_.capacity() * sizeof(Set) +
+                        lookarounds_.capacity() * sizeof(Pass);
     for (const Set& set : sets_) bytes += set.ranges.capacity() * sizeof(set.ranges.front());
     return bytes;
 }
 
-Pattern::Search Pattern::search(std::string_view text, std::uint64_t looks_max) const {
-    Threads now(program_.size());
-    now.looks = program_.size() / 16;  // To clear `seen`.
-    bool word_before = false;
-    std::vector<std::uint32_t> arrived{0};
-    for (std::size_t at = 0;;) {
-        const bool at_begin = at == 0;
-        const bool at_end = at >= text.size();
-        const char32_t c = at_end ? 0 : next_code_point(text, at);
-        const bool word = !at_end && is_word(c);
-        const Place place{at_begin, at_end, word != word_before};
-        now.clear();
+template <class OnMatch>
+bool Pattern::scan(const Pass& pass, std::string_view text, Threads& threads,
+                   OnMatch on_match) const {
+    const auto is_word_at = [&](std::size_t at) {
+        return at < text.size() && is_word(static_cast<unsigned char>(text[at]));
+    };
+    const std::size_t last = pass.is_backwards ? 0 : text.size();
+    std::vector<std::uint32_t> arrived{pass.first_step};
+    for (std::size_t at = text.size() - last;;) {
+        const Place place{at == 0, at == text.size(),
+                          is_word_at(at) != (at > 0 && is_word_at(at - 1)),
+                          threads.arounds.empty() ? std::uint16_t{0} : threads.arounds[at]};
+        threads.clear();
         for (const std::uint32_t each : arrived) {
-            if (follow(each, place, now)) return {true, now.looks};
+            if (follow(each, place, threads) && on_match(at)) return true;
         }
-        if (at_end || now.looks > looks_max) return {false, now.looks};
-        arrived.assign(1, 0);  // It may begin at any place.
-        for (const std::uint32_t each : now.waiting) {
+        if (at == last || threads.looks > threads.looks_max) return false;
+        const char32_t c =
+            pass.is_backwards ? previous_code_point(text, at) : next_code_point(text, at);
+        arrived.assign(1, pass.first_step);  // It may begin at any place.
+        for (const std::uint32_t each : threads.waiting) {
             const Set& set = sets_[program_[each].set];
-            now.looks += set.looks();
+            threads.looks += set.looks();
             if (set.has(c)) arrived.push_back(program_[each].next);
         }
-        word_before = word;
     }
+}
+
+Pattern::Search Pattern::search(std::string_view text, std::uint64_t looks_max) const {
+    Threads threads(program_.size(), looks_max);
+    threads.looks = program_.size() / 16;  // To clear `seen`.
+    if (!lookarounds_.empty()) threads.arounds.resize(text.size() + 1);
+    for (std::size_t i = 0; i < lookarounds_.size(); ++i) {
+        scan(lookarounds_[i], text, threads, [&](std::size_t at) {
+            threads.arounds[at] |= static_cast<std::uint16_t>(1U << i);
+            return false;
+        });
+        if (threads.looks > looks_max) return {false, threads.looks};
+    }
+    const bool is_found = scan({}, text, threads, [](std::size_t) { return true; });
+    return {is_found, threads.looks};
 }
 
 }  // namespace gavel::api

@@ -27,7 +27,20 @@ public:
     static constexpr std::size_t text_bytes_max = 1'024;
     static constexpr std::size_t size_max = 4'096;  // Of counted repetitions each counts.
 
-    static Result<Pattern, Unfit> compile(std::string_view text);
+    static constexpr std::size_t extended_text_bytes_max = 16 << 10;
+    static constexpr std::size_t extended_size_max = 32 << 10;
+    static constexpr std::size_t lookarounds_max = 16;
+
+    enum class Syntax : std::uint8_t {
+        basic,
+        // Adds lookahead, lookbehind, named groups and literal braces, and has higher limits.
+        extended,
+    };
+    static Result<Pattern, Unfit> compile(std::string_view text, Syntax syntax = Syntax::basic);
+
+    // Returns false if the text is certainly no regular expression. Compilation stops at a feature
+    // that this class lacks, such as a backreference, so such a text may be valid.
+    static bool may_be_valid(std::string_view text);
 
     // Somewhere in the text, which is UTF-8.
     bool is_found_in(std::string_view text) const { return search(text, UINT64_MAX).is_found; }
@@ -55,23 +68,45 @@ private:
         }
     };
     struct Step {
-        enum class Kind : std::uint8_t { take, split, begin, end, edge, no_edge, found };
+        enum class Kind : std::uint8_t {
+            take,
+            split,
+            begin,
+            end,
+            edge,
+            no_edge,
+            around,
+            not_around,
+            found
+        };
         Kind kind{};
-        std::uint32_t set{};    // Of take.
+        std::uint32_t set{};    // Of take; for around and not_around, the index of the lookaround.
         std::uint32_t next{};   // Where it goes on.
         std::uint32_t other{};  // Of split.
     };
     struct Place {  // Between two characters.
         bool at_begin{};
         bool at_end{};
-        bool at_edge{};  // Of a word.
+        bool at_edge{};           // Of a word.
+        std::uint16_t arounds{};  // One bit for each lookaround that matches here.
+    };
+    // A lookaround has its own steps. One pass over the text finds all places where it matches;
+    // for a lookahead, the steps are reversed and the pass runs backwards.
+    struct Pass {
+        std::uint32_t first_step{};
+        bool is_backwards{};
     };
     struct Threads;
+
+    // Calls `on_match` with the offset at which a match ends, until it returns true.
+    template <class OnMatch>
+    bool scan(const Pass& pass, std::string_view text, Threads& threads, OnMatch on_match) const;
 
     bool follow(std::uint32_t from, const Place& place, Threads& into) const;
 
     std::vector<Step> program_;  // Begins at 0.
     std::vector<Set> sets_;
+    std::vector<Pass> lookarounds_;  // An inner one precedes the one that contains it.
     std::size_t ranges_{};
     std::size_t price_{};
 };

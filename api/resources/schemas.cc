@@ -47,7 +47,7 @@ SchemaList take_schemas(const Machine& state, const statemachine::Rights& rights
 }
 
 Response schemas_listed(const Call&, const SchemaList& list) {
-    static_assert(fields_of<Schema> == 5);
+    static_assert(fields_of<Schema> == 6);
     JsonWriter json;
     json.open('{').number("revision", list.revision).key("schemas").open('[');
     for (const auto& schema : list.schemas) {
@@ -76,9 +76,22 @@ Response schema_was_set(const Call& call, const core::Executed& executed) {
     return rule_response(call, executed, no_such_schema());
 }
 
+// Completes a successful response with what the schema does not enforce.
+Finish respond_with_unenforced(const JsonSchema& schema) {
+    return [not_enforced = schema.not_enforced()](const CallPtr& call,
+                                                  const core::Executed& executed) {
+        if (!std::holds_alternative<statemachine::Done>(executed.outcome))
+            return call->respond(schema_was_set(*call, executed));
+        JsonWriter json;
+        json.open('{').text("prefix", call->name).number("revision", executed.revision);
+        json.texts("not_enforced", not_enforced).close('}');
+        call->respond(json_response(200, json.take()));
+    };
+}
+
 // Holds what is there to a schema that is to be set.
 struct Check {
-    std::string command_text;
+    statemachine::SetSchema command;
     JsonSchema schema;
     bool only_checks{};
     Deadline deadline{};
@@ -114,6 +127,7 @@ void finish(const CallPtr& call, const CheckPtr& check) {
     if (check->only_checks) {
         JsonWriter prefix;
         prefix.open('{').text("prefix", call->name);
+        prefix.texts("not_enforced", check->schema.not_enforced());
         return call->respond(json_response(200, prefix.take() + ',' + found(*check) + '}'));
     }
     if (!check->conflicts.empty() || !check->complete) {
@@ -129,10 +143,7 @@ void finish(const CallPtr& call, const CheckPtr& check) {
             call, {ProblemCode::schema_conflict, why + "; use force=true to set the schema anyway",
                    ',' + found(*check)});
     }
-    execute(call,
-            statemachine::SetSchema{
-                call->name, std::move(check->command_text), {}, only_replaces(*call)},
-            schema_was_set);
+    execute(call, std::move(check->command), respond_with_unenforced(check->schema));
 }
 
 bool is_governed_by_another(const Call& call, const std::string& key) {
@@ -194,6 +205,27 @@ void read_more(const CallPtr& call, const CheckPtr& check) {
         });
 }
 
+Result<JsonSchema, Problem> compile_extended(std::string_view text) {
+    auto schema = JsonSchema::compile(text, JsonSchema::Dialect::extended);
+    if (!schema) return Problem{ProblemCode::bad_schema, schema.error().why};
+    return *std::move(schema);
+}
+
+// Below level 9, a schema must be one that members of the previous release can compile.
+Result<JsonSchema, Problem> compile_basic(std::string_view text) {
+    std::string why = "the schema exceeds 64 KiB";
+    if (text.size() <= statemachine::schema_bytes_max) {
+        auto schema = JsonSchema::compile(text, JsonSchema::Dialect::basic);
+        if (schema) return *std::move(schema);
+        why = schema.error().why;
+    }
+    if (const auto later = compile_extended(text); !later) return later.error();
+    return Problem{ProblemCode::needs_level,
+                   why +
+                       "; this requires a newer format level: upgrade all members, then run "
+                       "'gavel upgrade'; nothing was done"};
+}
+
 }  // namespace
 
 void list_schemas(const CallPtr& call) {
@@ -216,25 +248,30 @@ void get_schema(const CallPtr& call) {
 }
 
 void set_schema(const CallPtr& call) {
-    static_assert(fields_of<statemachine::SetSchema> == 4);
+    static_assert(fields_of<statemachine::SetSchema> == 5);
     RequestReader request(*call);
     const bool only_checks = request.flag("check");
     const bool force = request.permission("force");
     if (request.problem()) return respond(call, *request.problem());
     if (const auto invalid = check_no_wildcard(call->name))
         return respond(call, {ProblemCode::bad_name, "prefix: " + invalid->why});
-    if (call->request.body.size() > statemachine::schema_bytes_max) {
-        return respond(call, {ProblemCode::body_too_large, "a schema must not exceed 64 KiB"});
+    if (call->request.body.size() > statemachine::extended_schema_bytes_max) {
+        return respond(call,
+                       {ProblemCode::body_too_large,
+                        "a schema must not exceed 1 MiB; remove white space or descriptions"});
     }
-    auto schema = JsonSchema::compile(call->request.body);
-    if (!schema) return respond(call, {ProblemCode::bad_schema, schema.error().why});
-    if (force && !only_checks) {
-        return execute(
-            call, statemachine::SetSchema{call->name, call->request.body, {}, only_replaces(*call)},
-            schema_was_set);
-    }
+    statemachine::SetSchema command{
+        .prefix = call->name,
+        .text = call->request.body,
+        .only_replaces = only_replaces(*call),
+        .is_extended = call->services.gateway.level() >= statemachine::extended_schema_level};
+    auto schema =
+        command.is_extended ? compile_extended(command.text) : compile_basic(command.text);
+    if (!schema) return respond(call, schema.error());
+    if (force && !only_checks)
+        return execute(call, std::move(command), respond_with_unenforced(*schema));
     const auto check =
-        std::make_shared<Check>(Check{call->request.body, *std::move(schema), only_checks});
+        std::make_shared<Check>(Check{std::move(command), *std::move(schema), only_checks});
     const auto look = [check](const CallPtr& back) {
         check->deadline = std::chrono::steady_clock::now() + back->services.options.request_timeout;
         read_more(back, check);
@@ -243,9 +280,10 @@ void set_schema(const CallPtr& call) {
     statemachine::Permissions needs = call->auth.needs;
     needs.push_back({statemachine::Permission::Kind::prefix, statemachine::Realm::config,
                      statemachine::verb::read, call->name});
-    require_rights(call, std::move(needs), [look, only_checks](const CallPtr& allowed) {
-        only_checks ? look(allowed)
-                    : respond_if_repeated(allowed, finish_with(schema_was_set), look);
+    require_rights(call, std::move(needs), [look, check](const CallPtr& allowed) {
+        check->only_checks
+            ? look(allowed)
+            : respond_if_repeated(allowed, respond_with_unenforced(check->schema), look);
     });
 }
 

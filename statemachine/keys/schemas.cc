@@ -37,7 +37,8 @@ Outcome Schemas::set(Step& step, const SetSchema& command) {
                                                         .text = command.text,
                                                         .author = command.author,
                                                         .revision = step.revision,
-                                                        .set_at = step.time});
+                                                        .set_at = step.time,
+                                                        .is_extended = command.is_extended});
     const RowMeasure replaced = at == schemas_.end() ? RowMeasure{} : at->second.measure;
     const RowMeasure measure = step.rows.put(schema_row(command.prefix), schema, replaced);
     schemas_.insert_or_assign(command.prefix, Entry{std::move(schema), measure});

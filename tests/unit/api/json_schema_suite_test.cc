@@ -22,17 +22,21 @@ using nlohmann::json;
 const std::filesystem::path suite =
     "/usr/share/perl5/auto/share/dist/Test-JSON-Schema-Acceptance/tests";
 
-// What docs/http-api.md says is refused when a schema is set. A schema of the suite is judged by
-// rightly or refused for one of these reasons; there is no third.
+// docs/schemas.md says that these are refused when a schema is set. Every other schema of the suite
+// must validate correctly.
 constexpr std::array documented{
-    "uses an unsupported keyword",
-    "$schema and $id are supported only at the root",
-    "a reference must be # followed by a JSON pointer",
+    "uses an unsupported keyword; use $ref",
+    "which is not part of this schema",
     "has an unsupported $schema",
-    "a keyword that draft 2020-12 does not define",
-    "which draft-07 ignores",
     "a pattern that has an unsupported escape",
 };
+
+// It also says that Gavel differs from the drafts in these groups or cases.
+constexpr auto documented_differences = std::to_array<std::string_view>({
+    "ref overrides any sibling keywords",
+    "$ref prevents a sibling id from changing the base uri",
+    "$ref prevents a sibling $id from changing the base uri",
+});
 
 struct Draft {
     const char* folder;
@@ -44,11 +48,10 @@ std::vector<std::filesystem::path> files(const Draft& draft) {
     std::vector<std::filesystem::path> found;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(suite / draft.folder)) {
         const auto& path = entry.path();
-        // Both drafts leave it to the validator whether these assert anything; here they do not.
-        const bool assertion_is_optional =
-            path.parent_path().filename() == "format" ||
-            (path.parent_path().filename() == "optional" && path.filename() == "content.json");
-        if (path.extension() == ".json" && !assertion_is_optional) found.push_back(path);
+        // The first expects that no format is enforced, and the second that 1.0 is no integer.
+        const bool differs =
+            path.filename() == "format.json" || path.filename() == "zeroTerminatedFloats.json";
+        if (path.extension() == ".json" && !differs) found.push_back(path);
     }
     std::ranges::sort(found);
     return found;
@@ -64,6 +67,9 @@ TEST_P(JsonSchemaSuite, IsJudgedRightlyOrRefusedForADocumentedReason) {
         for (const auto& group : json::parse(file)) {
             SCOPED_TRACE(path.filename().string() + ": " +
                          group.at("description").get<std::string>());
+            if (std::ranges::contains(documented_differences,
+                                      group.at("description").get<std::string>()))
+                continue;
             json schema = group.at("schema");
             if (schema.is_object() && !schema.contains("$schema")) {
                 schema["$schema"] = GetParam().name;
@@ -75,6 +81,8 @@ TEST_P(JsonSchemaSuite, IsJudgedRightlyOrRefusedForADocumentedReason) {
                 })) << compiled.error().why;
                 continue;
             }
+            const bool is_optional = path.string().contains("/optional/");
+            if (is_optional && !compiled->not_enforced().empty()) continue;
             for (const auto& test : group.at("tests")) {
                 Effort effort;
                 const auto reasons = compiled->judge(test.at("data").dump(), effort);
@@ -89,9 +97,12 @@ TEST_P(JsonSchemaSuite, IsJudgedRightlyOrRefusedForADocumentedReason) {
 
 INSTANTIATE_TEST_SUITE_P(
     Drafts, JsonSchemaSuite,
-    ::testing::Values(Draft{"draft7", "http://json-schema.org/draft-07/schema#", 800},
-                      Draft{"draft2020-12", "https://json-schema.org/draft/2020-12/schema", 900}),
-    [](const auto& each) { return each.index == 0 ? "Seven" : "Twenty"; });
+    ::testing::Values(Draft{"draft4", "http://json-schema.org/draft-04/schema#", 700},
+                      Draft{"draft6", "http://json-schema.org/draft-06/schema#", 850},
+                      Draft{"draft7", "http://json-schema.org/draft-07/schema#", 1'000},
+                      Draft{"draft2019-09", "https://json-schema.org/draft/2019-09/schema", 1'200},
+                      Draft{"draft2020-12", "https://json-schema.org/draft/2020-12/schema", 1'200}),
+    [](const auto& each) { return std::string(each.param.folder).substr(0, 9); });
 
 }  // namespace
 }  // namespace gavel::api

@@ -31,8 +31,9 @@ bool fits(const std::string& schema, const std::string& value) {
     return reasons.empty();
 }
 
+// json_schema_extended_test.cc has what the extended dialect rejects.
 std::string schema_refusal(const std::string& schema) {
-    const auto compiled = JsonSchema::compile(schema);
+    const auto compiled = JsonSchema::compile(schema, JsonSchema::Dialect::basic);
     return compiled ? "" : compiled.error().why;
 }
 
@@ -184,7 +185,7 @@ TEST(JsonSchema, TellsWhereAndWhy) {
     EXPECT_THAT(judged(schema, R"({"hosts":["db","DB2"],"a/b~c":2,"x":1})"),
                 UnorderedElementsAre(Reason{"", "is missing the required property 'port'"},
                                      Reason{"/hosts/1", "must match the pattern"},
-                                     Reason{"/a~1b~0c", "must be one of the allowed values"},
+                                     Reason{"/a~1b~0c", "must be 1"},
                                      Reason{"", "has a property that is not allowed: 'x'"}));
     EXPECT_THAT(judged(schema, R"({"port":70000})"),
                 ElementsAre(Reason{"/port", "must be at most 65535"}));
@@ -299,7 +300,7 @@ TEST(JsonSchema, IsNotBroughtDownByWhatIsMeantTo) {
     const std::string word = '"' + std::string(900'000, 'a') + "!\"";
     EXPECT_THAT(judged(R"({"pattern":"^(a+)+$"})", word), SizeIs(1));
     EXPECT_THAT(judged(R"({"pattern":"(a{1,30}){1,30}$"})", word).at(0).text, too_much);
-    EXPECT_THAT(judged(R"({"format":"date"})", '"' + std::string(900'000, '1') + '"'), IsEmpty());
+    EXPECT_THAT(judged(R"({"format":"date"})", '"' + std::string(900'000, '1') + '"'), SizeIs(1));
 
     std::string members = "{";
     for (int i = 0; i < 50'000; ++i) members += "\"" + std::to_string(i) + "\":1,";

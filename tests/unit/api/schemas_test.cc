@@ -29,7 +29,7 @@ protected:
 TEST_F(SchemasOverHttp, AreSetShownListedAndRemoved) {
     const auto set = desk.put("/v1/schemas/app/", ports);
     EXPECT_EQ(set->status(), 200U);
-    EXPECT_EQ(set->json(), json::parse(R"({"prefix":"app/","revision":1})"));
+    EXPECT_EQ(set->json(), json::parse(R"({"prefix":"app/","revision":1,"not_enforced":[]})"));
 
     const auto shown = desk.get("/v1/schemas/app/");
     EXPECT_EQ(shown->status(), 200U);
@@ -67,7 +67,7 @@ TEST_F(SchemasOverHttp, RefuseWhatDoesNotFitAndSayWhereAndWhy) {
     EXPECT_EQ(desk.get("/v1/config/app/b")->status(), 404U);
     EXPECT_EQ(put_json("other", R"({"port":"80"})")->status(), 201U) << "another prefix";
     EXPECT_EQ(desk.put("/v1/config/app/c", "port=80")->json()["violations"][0]["reason"],
-              "has the content type 'application/octet-stream', which is not JSON");
+              "has the content type 'application/octet-stream', which is not JSON, YAML or TOML");
 }
 
 TEST_F(SchemasOverHttp, OfTheLongestPrefixGoverns) {
@@ -86,9 +86,37 @@ TEST_F(SchemasOverHttp, AreRefusedWhenNoValueCouldBeHeldToThem) {
     EXPECT_EQ(refused->code(), "bad-schema");
     EXPECT_THAT(refused->json()["detail"].get<std::string>(), HasSubstr("/proprties"));
     EXPECT_EQ(desk.put("/v1/schemas/app/", "")->code(), "bad-schema");
-    EXPECT_EQ(desk.put("/v1/schemas/app/", '"' + std::string(65'536, 'x') + '"')->status(), 413U);
+    EXPECT_EQ(desk.put("/v1/schemas/app/", '"' + std::string(1 << 20, 'x') + '"')->status(), 413U);
     EXPECT_EQ(desk.put("/v1/schemas/", "{}")->code(), "bad-name");
     EXPECT_THAT(desk.gateway.submissions, IsEmpty());
+}
+
+TEST_F(SchemasOverHttp, KeepTheMeaningThatTheyHadWhenTheyWereSet) {
+    const std::string dates = R"({"format":"date"})";
+    EXPECT_THAT(desk.put("/v1/schemas/app/", dates)->json()["not_enforced"], SizeIs(1));
+
+    desk.gateway.raise_level();
+
+    EXPECT_EQ(put_json("app/a", R"("soon")")->status(), 200U);
+    EXPECT_EQ(desk.put("/v1/schemas/app/", dates)->code(), "schema-conflict");
+    EXPECT_EQ(desk.put("/v1/schemas/app/?force=true", dates)->json()["not_enforced"],
+              json::array());
+    EXPECT_EQ(put_json("app/a", R"("later")")->code(), "schema-violation");
+}
+
+TEST_F(SchemasOverHttp, NeedLevelNineForWhatOlderMembersCannotCompile) {
+    const std::vector<std::string> schemas{
+        R"({"unevaluatedProperties":false})",
+        R"({"title":")" + std::string(statemachine::schema_bytes_max, 't') + R"("})"};
+    for (const auto& schema : schemas) {
+        EXPECT_EQ(desk.put("/v1/schemas/app/", schema)->code(), "needs-level");
+        EXPECT_EQ(desk.put("/v1/schemas/app/?check=true", schema)->code(), "needs-level");
+    }
+
+    desk.gateway.raise_level();
+
+    for (const auto& schema : schemas)
+        EXPECT_EQ(desk.put("/v1/schemas/app/", schema)->status(), 200U);
 }
 
 TEST_F(SchemasOverHttp, AreRefusedWhenValuesThatAreThereDoNotFit) {
