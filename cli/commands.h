@@ -13,7 +13,11 @@ void add_session_commands(Command& app);
 void add_config_commands(Command& app);
 void add_transaction_command(Command& app);
 void add_history_commands(Command& app);
+void add_apply_commands(Command& app);
+void add_tag_commands(Command& app);
 void add_watch_command(Command& app);
+void add_export_command(Command& app);
+void add_env_command(Command& app);
 void add_schema_commands(Command& app);
 void add_quota_commands(Command& app);
 void add_member_commands(Command& app);
@@ -41,7 +45,8 @@ void add_completion_command(Command& app);
 // The man page and the completion list the commands in this order.
 inline constexpr std::array command_list{
     add_lock_command,        add_locks_commands,    add_session_commands, add_config_commands,
-    add_transaction_command, add_history_commands,  add_watch_command,    add_schema_commands,
+    add_transaction_command, add_history_commands,  add_tag_commands,     add_apply_commands,
+    add_watch_command,       add_export_command,    add_env_command,      add_schema_commands,
     add_quota_commands,      add_member_commands,   add_cluster_commands, add_upgrade_command,
     add_restart_command,     add_ready_command,     add_wait_commands,    add_playground_command,
     add_edit_command,        add_backup_command,    add_import_commands,  add_init_command,

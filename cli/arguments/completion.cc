@@ -152,7 +152,8 @@ Kind source_of(const CommandNode& command, const Parameter& parameter) {
     const std::string flag = parameter.flags.empty() ? "" : parameter.flags.back();
     const bool of_locks =
         command.path == "lock" || command.path.starts_with("locks") || command.path == "wait lock";
-    if (value == "FILE" || value == "DIR" || flag == "--file") return Kind::file;
+    if (value == "FILE" || value == "DIR" || value == "DIR|OTHER/" || flag == "--file")
+        return Kind::file;
     if (value == "CLUSTER") return Kind::clusters;
     if (value == "IDENTITY") return Kind::identities;
     if (value == "ISSUER") return Kind::issuers;
@@ -164,7 +165,7 @@ Kind source_of(const CommandNode& command, const Parameter& parameter) {
     if (value == "MEMBER" || value == "MEMBERS" || flag == "--member") return Kind::members;
     if (value == "LOCK" || flag == "--lock" || flag == "--locks") return Kind::locks;
     if (of_locks && flag.empty() && (value == "NAME" || value == "PREFIX")) return Kind::locks;
-    const bool keys = value == "KEY" || value == "PREFIX" || value == "KEY|TREE/";
+    const bool keys = value == "KEY" || value == "PREFIX" || value.ends_with('/');
     if (keys || flag == "--key") return Kind::keys;
     return Kind::nothing;
 }

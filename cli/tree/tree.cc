@@ -32,6 +32,11 @@ void require_fits_apply(const std::string& source, std::uint64_t keys, std::uint
                          exit_limit);
 }
 
+void fail_without_keys(const std::string& prefix) {
+    throw CommandFailure("key-not-found: no permanent key starts with '" + prefix + "'",
+                         exit_not_found);
+}
+
 Tree read_tree(const Context& context, const std::string& prefix,
                std::optional<std::uint64_t> revision, const TreeReading& reading) {
     std::string target = "/v1/config?prefix=" + percent_encode(prefix) + '&' +

@@ -41,6 +41,9 @@ void require_tree_name(const std::string& prefix);
 // Ends the command if `source` has more keys or bytes than one apply can write.
 void require_fits_apply(const std::string& source, std::uint64_t keys, std::uint64_t bytes);
 
+// Ends the command with the error for a tree that has no keys.
+[[noreturn]] void fail_without_keys(const std::string& prefix);
+
 // Reads the exact bytes of all keys at one revision, by default the current one. A prefix without
 // keys gives an empty tree. If the caller may read only a part of the tree, the command ends.
 Tree read_tree(const Context& context, const std::string& prefix,
