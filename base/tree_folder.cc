@@ -80,6 +80,11 @@ Result<TreeFolder, FolderError> TreeFolder::open(const std::filesystem::path& pa
     return TreeFolder(path, std::move(root), file_mode);
 }
 
+std::optional<FolderError> TreeFolder::apply_mode() {
+    if (!set_folder_mode(root_.get(), file_mode_)) return folder_error("set the mode of", path_);
+    return std::nullopt;
+}
+
 TreeFolder::Place TreeFolder::find(std::string_view name, Missing missing) {
     if (file_name_fault(name) != nullptr) {
         errno = EINVAL;
@@ -217,7 +222,7 @@ std::optional<FolderError> NewFolder::write(const FolderFiles& files, std::strin
 
     auto folder = TreeFolder::open(staging_, file_mode_);
     if (!folder) return folder.error();
-    if (!set_folder_mode(folder->descriptor(), file_mode_)) return folder_error("create", path_);
+    if (auto failure = folder->apply_mode()) return failure;
     for (const auto& [name, bytes] : files) {
         if (auto failure = folder->write(name, bytes)) return failure;
     }

@@ -49,6 +49,9 @@ public:
     const std::filesystem::path& path() const { return path_; }
     int descriptor() const { return root_.get(); }
 
+    // Gives the folder itself the mode that the folders in it get.
+    std::optional<FolderError> apply_mode();
+
     // These create missing folders, and fail if the file exists.
     std::optional<FolderError> write(std::string_view name, std::string_view bytes);
     std::optional<FolderError> make_folder(std::string_view name);

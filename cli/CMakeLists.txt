@@ -5,7 +5,7 @@ list(TRANSFORM fast_sources PREPEND cli/ OUTPUT_VARIABLE separate_sources)
 list(APPEND GAVEL_SEPARATE_SOURCES ${separate_sources})
 gavel_module(cli gavel-base gavel-doctor gavel-net gavel-tls)
 target_link_libraries(gavel-cli PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11 gavel-toml)
-target_include_directories(gavel-cli SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})
+target_include_directories(gavel-cli SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR} ${MUSTACHE_INCLUDE_DIR})
 # The rest mostly waits for the network, so more optimisation would only slow down the build.
 target_compile_options(gavel-cli PRIVATE $<$<CONFIG:Release>:-Os>)
 set_source_files_properties(${fast_sources} PROPERTIES

@@ -24,6 +24,9 @@ constexpr std::chrono::milliseconds terminal_interval{100};
 // Nor when one of the group stops itself that was told too late that it has the terminal.
 constexpr std::chrono::seconds told_too_late{2};
 
+// The timeout of poll() must fit an int.
+constexpr std::chrono::milliseconds longest_child_poll = std::chrono::hours{24};
+
 // Those of a group that are ending anyway have ended by then.
 constexpr std::chrono::seconds ending_time{1};
 
@@ -309,6 +312,11 @@ int supervise(Child& child, Warden& warden, SignalQueue& signals, const SessionK
 }
 
 int wait_for(Child& child, SignalQueue& signals, int& signalled) {
+    return *wait_until(child, signals, signalled, BootClock::time_point::max());
+}
+
+std::optional<int> wait_until(Child& child, SignalQueue& signals, int& signalled,
+                              BootClock::time_point deadline) {
     BootClock::time_point resumed_at{};
     for (;;) {
         while (const auto signal = signals.take()) {
@@ -321,7 +329,9 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
                 child.signal(*signal);
             }
         }
-        if (const auto code = child.poll()) return *code;
+        if (const auto code = child.poll()) return code;
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - BootClock::now());
+        if (left.count() <= 0) return std::nullopt;
         if (may_take_terminal() && child.asks_for_terminal()) {
             // In the background our whole job asks in its turn: of a shell, or of a `gavel` around.
             if (!child.give_terminal()) ::kill(0, SIGTTIN);
@@ -343,8 +353,8 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
                                     BootClock::now() < resumed_at + told_too_late;
         const bool looks_again = may_stop_alone || child.asks_for_terminal();
         pollfd source{.fd = signals.fd(), .events = POLLIN, .revents = 0};
-        const int ready =
-            ::poll(&source, 1, looks_again ? static_cast<int>(terminal_interval.count()) : -1);
+        const auto pause = std::min(left, looks_again ? terminal_interval : longest_child_poll);
+        const int ready = ::poll(&source, 1, static_cast<int>(pause.count()));
         if (ready == 0 && may_stop_alone) child.wake_others();
     }
 }

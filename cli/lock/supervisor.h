@@ -1,7 +1,9 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
+#include "cli/common/boot_clock.h"
 #include "cli/lock/lease.h"
 #include "cli/lock/session_keeper.h"
 #include "cli/output/streams.h"
@@ -30,5 +32,8 @@ int supervise(Child& child, Warden& warden, SignalQueue& signals, const SessionK
 // passed on to it last, but TERM and HUP stay. A child that wants the terminal needs SIGCONT among
 // the signals.
 int wait_for(Child& child, SignalQueue& signals, int& signalled);
+// Returns nothing if the child still runs at the deadline.
+std::optional<int> wait_until(Child& child, SignalQueue& signals, int& signalled,
+                              BootClock::time_point deadline);
 
 }  // namespace gavel::cli

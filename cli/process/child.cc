@@ -87,10 +87,13 @@ Descriptor file_with(const std::string& text) {
     // If we have no standard input, the file got its number, and is to outlive exec.
     if (input == STDIN_FILENO) ::fcntl(input, F_SETFD, 0);
     if (input > STDIN_FILENO) ::dup2(input, STDIN_FILENO);
+    if (options.input_descriptor >= 0) ::dup2(options.input_descriptor, STDIN_FILENO);
+    if (options.output_descriptor >= 0) ::dup2(options.output_descriptor, STDOUT_FILENO);
     char nothing_comes = 0;
     ::recv(report, &nothing_comes, 1, 0);  // Until the witness is in place.
     ::pthread_sigmask(SIG_SETMASK, &options.signal_mask, nullptr);
-    ::execvpe(command[0], command, environment);
+    if (options.working_directory.empty() || ::chdir(options.working_directory.c_str()) == 0)
+        ::execvpe(command[0], command, environment);
     const int error = errno;
     // A failed write leaves the parent with no report and a child that exits with 127.
     [[maybe_unused]] const auto written = ::write(report, &error, sizeof error);
@@ -246,6 +249,13 @@ bool Child::give_up_terminal() {
     if (!had_it && !has_terminal_) return false;
     has_terminal_ = wants_terminal_ = false;
     return true;
+}
+
+void replace_process(std::vector<std::string> command, const Variables& environment) {
+    std::vector<std::string> entries = environment_with(environment);
+    ::execvpe(command.front().c_str(), pointers(command).data(), pointers(entries).data());
+    const int error = errno;
+    throw cannot_run({.command = command}, error);
 }
 
 }  // namespace gavel::cli

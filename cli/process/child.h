@@ -25,8 +25,12 @@ struct ChildOptions {
     bool take_terminal =
         false;  // Make it the foreground group if we are that and stdin is a terminal.
     std::optional<std::string> input{};  // What its standard input has; none: ours.
-    std::string output_file{};  // Standard output and error go there; empty: where ours go.
-    Warden* warden = nullptr;   // If set, it becomes the parent, and must outlive the child.
+    std::string output_file{};        // Standard output and error go there; empty: where ours go.
+    Warden* warden = nullptr;         // If set, it becomes the parent, and must outlive the child.
+    std::string working_directory{};  // Empty: ours.
+    // If these are not negative, they become its standard input and output.
+    int input_descriptor = -1;
+    int output_descriptor = -1;
 };
 
 // A command that runs without a shell as the leader of a process group of its own. Owned by one
@@ -82,5 +86,8 @@ private:
     Warden* warden_ = nullptr;
     std::optional<int> exit_code_{};
 };
+
+// Executes the command in place of this process. A failure is thrown, with the codes of start().
+[[noreturn]] void replace_process(std::vector<std::string> command, const Variables& environment);
 
 }  // namespace gavel::cli

@@ -18,9 +18,9 @@ from support.run import Run
 
 # An option is known to take no name by the type of its value, or by its flag.
 OTHER_TYPES = {'', 'NUMBER', 'INT', 'REVISION', 'DURATION', 'SIZE', 'FILE', 'DIR', 'URL', 'HOST', 'HOST:PORT',
-               'SHELL-COMMAND', 'LIMIT'}
+               'SHELL-COMMAND', 'LIMIT', 'MODE', 'VARIABLE', 'GLOB', 'POINT'}
 OTHER_OPTIONS = {'--reason', '--author', '--content-type', '--metadata', '--note', '--value', '--audience',
-                 '--client-address', '--certificate', 'session new --name'}
+                 '--name-claim', '--client-address', '--certificate', 'session new --name'}
 
 # These are values for arguments and options. The entry with the most words of the command applies.
 SAMPLES = {
@@ -34,8 +34,14 @@ SAMPLES = {
     'access NAME': '<key>', 'member NAME': '<new>', 'cert NAME': '<new>',
     'member promote MEMBER': '<learner>', 'member demote MEMBER': '<voter>', 'leader MEMBER': '<voter>',
     'member replace MEMBERS': '<learner>', 'put KEY': '<new>', 'import consul SOURCE': 'consul.json',
+    'apply DIR': 'files', 'apply PREFIX/': '<tree>', 'cp FROM/': '<tree>', 'cp TO/': '<source>',
+    'diff KEY|TREE/': '<tree>', 'diff DIR|OTHER/': '<tree>',
+    'history KEY|TREE/': '<tree>', 'history --identity': '<identity>', 'tag TREE/': '<tree>',
+    'tag set NAME': '<new>', 'tag rm NAME': '<tag>',
     'import etcd FILE': 'etcd.json', 'import --from': '<source>', 'import --to': '<tree>',
     'policy --config': '<tree>=read', 'policy --locks': '<locks>=read', 'issuer --rule': '<identity>:sub=job',
+    'issuer --grant': '<policy>:groups=a',
+    'export DIR': 'exported', 'export --require': 'port',
     'txn FILE': 'transaction.json', 'init MEMBER': '<new>=127.0.0.1',
     'member init MEMBER': '<new>=127.0.0.1', 'init CLUSTER': '<other_cluster>'}
 
@@ -44,6 +50,7 @@ NEEDS = {
     'lock': '-- true', 'watch': '--snapshot --count 1', 'wait key': '--timeout 300ms',
     'wait lock': '--held --timeout 300ms', 'diff': '--from <revision>',
     'put --lock': '--token <fence>', 'rm --lock': '--token <fence>', 'txn --lock': '--token <fence>',
+    'apply --lock': '--token <fence>', 'cp --lock': '--token <fence>',
     'rollback --lock': '--token <fence>', 'locks release': '--immediately',
     'locks release NAME': '--token <fence>', 'locks break': '--immediately', 'session end': '--immediately',
     'member replace': 'n1 n2 n3', 'quota set': '--keys 5', 'policy set POLICY': '--config web/=read',
@@ -52,8 +59,9 @@ NEEDS = {
     'cert member': '--host 127.0.0.1', 'login': '--token-file robot.token --endpoint <url>'}
 
 # These are further uses of a command, which its help does not reveal.
-VARIANTS = {'rm': ['--recursive <tree>'], 'history': ['--erase <key>'],
+VARIANTS = {'rm': ['--recursive <tree>'], 'history': ['--erase <key>', '<key>'],
             'rollback': ['--to <revision> <key>', '--to <revision> --prefix <tree>'],
+            'diff': ['--from <revision> <key>', '--from <revision> <tree>'],
             'identity set': ['--no-policies <identity>'],
             'policy set': ['--now --config web/=read <policy>']}
 
@@ -64,14 +72,17 @@ NOT_RUN = {'member init': 'It needs a cluster from `gavel init`, which has tests
 ACCEPTED = Exceptions({
     'Its job is to create the name.': ([MISTYPED], [
         'put KEY', 'edit KEY', 'lock NAME', 'member add NAME', 'member invite NAME', 'cert member NAME',
-        'cert client NAME', 'init CLUSTER', 'init MEMBER', 'login CLUSTER',
+        'apply PREFIX/', 'cp TO/',
+        'cert client NAME', 'init CLUSTER', 'init MEMBER', 'login CLUSTER', 'tag set NAME',
         'identity set IDENTITY', 'policy set POLICY']),
     'It is about keys, locks or identities that may be created later.': ([MISTYPED], [
         'watch --key', 'locks show NAME', 'schema set PREFIX', 'quota set PREFIX', 'policy set --config',
         'policy set --locks', 'access can NAME', 'import consul --to',
         'import etcd --to']),
     'It only filters what is read: it may match nothing, and the empty one matches all.': (
-        [MISTYPED, EMPTY], ['ls PREFIX', 'locks ls PREFIX', 'watch PREFIX', 'watch --locks']),
+        [MISTYPED, EMPTY], ['ls PREFIX', 'locks ls PREFIX', 'watch PREFIX', 'watch --locks',
+                            'tag ls PREFIX']),
+    'The identity may have been removed since.': ([MISTYPED], ['history --identity']),
     'The names of other systems begin with a slash, which an import strips.': ([SLASH], [
         'import consul --to', 'import etcd --to', 'import etcd --from']),
 })
@@ -83,8 +94,9 @@ SETTINGS = {
     'policy set': ['<policy> --config=web/=read --locks=jobs/=read --members=read --limit=locks=5',
                    '<policy> --operator --limit=locks=5'],
     'issuer set': ['<issuer> --issuer=https://other.example --audience=other --keys=jwks.json '
-                   '--rule=robot:sub=other --token-ttl=5m']}
-NO_SETTINGS = re.compile(r'--(help|all|file|force|now|immediately|reason|author|dry-run|create|no-.*)')
+                   '--rule=robot:sub=other --grant=readers:groups=a --name-claim=email --token-ttl=5m']}
+NO_SETTINGS = re.compile(r'--(help|all|file|force|now|immediately|reason|author|dry-run|create|no-.*'
+                         r'|revision|replace)')
 NEED_AN_HTTPS_SERVER = {'--keys-url', '--keys-ca'}
 
 # These dry runs meet a quota, a schema, a condition or a safety check.
@@ -93,6 +105,7 @@ REFUSED_DRY_RUNS = [
     'rollback <tree> --to <revision> --lock <lock> --token 1', 'rollback <tree> --to 99999999999999',
     'rollback <tree> --to <revision> --if-as-at <revision>', 'member promote <spare>',
     'import consul many.json --to <tree> --allow-partial', 'member rm <spare> --epoch 1',
+    'apply files <tree> --if-as-at <revision>', 'apply files <tree> --lock <lock> --token 1',
     'import consul text.json --to <tree> --allow-partial',
     'member add <voter> --peer-address 127.0.0.1:2', 'member replace n1 <spare>']
 
@@ -187,6 +200,8 @@ def scene(run: Run) -> Iterator[Scene]:
     with started_scene(run) as started:
         for name, content in FILES.items():
             (started.cluster.folder / name).write_text(json.dumps(content))
+        (started.cluster.folder / 'files').mkdir()
+        (started.cluster.folder / 'files/port').write_text('3')
         assert gavel(started, ['cert', 'ca']).returncode == 0
         yield started
 
@@ -207,7 +222,7 @@ def test_each_command_refuses_a_wrong_name_and_changes_nothing(run: Run, scene: 
         # This shows that only the name was wrong.
         if command.name not in NOT_RUN and (ran := gavel(scene, use.spelt(scene))).returncode:
             faults.append(f'{use.title} cannot be exercised; see SAMPLES and NEEDS: {ran.stderr}')
-        for created in scene.names['other_cluster'], 'config':
+        for created in scene.names['other_cluster'], 'config', 'exported':
             shutil.rmtree(scene.cluster.folder / created, ignore_errors=True)
         scene.reset()
     assert not faults, '\n'.join(faults)
