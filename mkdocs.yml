@@ -19,6 +19,7 @@ nav:
   - Tutorials:
       - tutorial.md
       - secure-cluster.md
+      - git.md
   - How-to guides:
       - install.md
       - hardware.md
@@ -34,6 +35,10 @@ nav:
       - monitoring.md
       - troubleshooting.md
       - proxies.md
+      - trees.md
+      - history.md
+      - delivery.md
+      - schemas.md
       - web-ui.md
       - recipes.md
       - clients.md

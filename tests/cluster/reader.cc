@@ -37,7 +37,8 @@ bool only_looks(const std::string& command) {
 // Those that end only when they are stopped, or when somebody else does something.
 bool goes_on(const std::string& command) {
     return command.starts_with("curl -N") || command.ends_with(" &") ||
-           command.starts_with("gavel watch");
+           command.starts_with("gavel watch") ||
+           (command.starts_with("gavel export") && command.contains(" --watch"));
 }
 
 // A member that is started serves before there is a leader.

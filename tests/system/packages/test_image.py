@@ -46,7 +46,7 @@ def test_two_builds_are_one_image(run: Run) -> None:
     # The network of this namespace reaches no mirror, so tests/system/packages/prepare has built both.
     first, second = (packages / 'image-ids').read_text().split()
     assert first == second and first.startswith('sha256:'), package
-    for example in ('containers/compose.yaml', 'containers/kubernetes.yaml'):
+    for example in ('containers/compose.yaml', 'containers/kubernetes.yaml', 'containers/sidecar.yaml'):
         assert f'image: localhost/gavel:{package.name.split("_")[1]}\n' in (ROOT / example).read_text()
 
 
