@@ -90,6 +90,12 @@ std::optional<Unfit> check_lock_prefix(std::string_view prefix) {
     return check_prefix(prefix, statemachine::name_bytes_max);
 }
 
+std::optional<Unfit> check_tree_name(std::string_view name) {
+    if (!name.ends_with('/')) return Unfit{"must end with a slash, such as prod/"};
+    if (auto invalid = check_no_wildcard(name)) return invalid;
+    return check_key_or_tree(name);
+}
+
 std::optional<Unfit> check_key_or_tree(std::string_view name) {
     return name.ends_with('/') ? check_key_prefix(name) : check_key_name(name);
 }

@@ -27,6 +27,8 @@ std::optional<Unfit> check_prefix_in_path(std::string_view prefix);
 std::optional<Unfit> check_no_wildcard(std::string_view prefix);
 // This accepts a key name, or a tree of keys, which is a key name and a slash.
 std::optional<Unfit> check_key_or_tree(std::string_view name);
+// This accepts only a tree of keys.
+std::optional<Unfit> check_tree_name(std::string_view name);
 // The Consul API can store a key whose name has any segments.
 std::optional<Unfit> check_consul_key_name(std::string_view name);
 

@@ -141,14 +141,14 @@ Problem problem_for(const statemachine::RollBackRefused& outcome) {
                     "the exception '" + outcome.key + "' matches no key of the rollback"};
         case Reason::too_many_keys:
             return {Code::rollback_too_large,
-                    "the rollback would change more than 10000 keys or examine more than 100000; "
-                    "use a longer prefix"};
+                    "the rollback would change more than 20000 keys (10000 below format level 9) "
+                    "or examine more than 100000; use a longer prefix"};
         case Reason::too_large:
             break;
     }
     return {Code::rollback_too_large,
-            "the rollback would restore more than 4 MiB, counting each changed key's value, name, "
-            "content type, author and reason plus 128 bytes; use a longer prefix"};
+            "the rollback would restore more than 16 MiB of values (4 MiB with names and labels "
+            "below format level 9); use a longer prefix"};
 }
 
 Problem problem_for(const statemachine::LimitReached& outcome) {
@@ -184,12 +184,17 @@ Problem problem_for(const statemachine::LimitReached& outcome) {
         {What::own_clients, "identity_clients", "client IDs of sequenced idempotency keys"},
         {What::own_tokens, "identity_tokens", "access tokens"},
         {What::issuers, "issuers", "issuers"},
+        {What::tags, "tags", "tags"},
+        {What::tagged_bytes, "tagged_bytes", "the total size of all tags"},
+        {What::staged_bytes, "staged_bytes", "the total size of the applies in progress"},
+        {What::staged_time, "staged_time", "the duration of one apply"},
     });
     static_assert(is_last_enumerator<static_cast<What>(limits.size() - 1)>,
                   "every limit has its row");
     const Limit& limit = *std::ranges::find(limits, outcome.what, &Limit::what);
     const std::string subject(limit.subject);
-    const bool is_storage = limit.what == What::keys || limit.what == What::key_bytes;
+    const bool is_storage = limit.what == What::keys || limit.what == What::key_bytes ||
+                            limit.what == What::tags || limit.what == What::tagged_bytes;
     return {is_storage ? Code::storage_limit_reached : Code::limit_reached,
             limit.name.starts_with("identity_")
                 ? "the caller's identity has reached its limit on " + subject
@@ -224,17 +229,41 @@ Problem problem_for(const statemachine::TooMuch& outcome) {
             return problem("the request would delete more than " +
                                std::to_string(limits.deleted_at_once) +
                                " keys (a key counts once for every 400 bytes of its name); delete "
-                               "them in smaller batches, by longer prefixes or individually",
+                               "the tree on its own and without atomic, or by longer prefixes",
                            "keys_deleted", limits.deleted_at_once);
         case What::bytes_compared:
             return problem(
                 "the values to compare as JSON exceed 4 MiB; compare their revisions instead",
                 "bytes_compared", limits.compared_at_once);
+        case What::tree_size:
+            return problem(
+                "the tree has more than 10000 keys (a key counts once for every 400 bytes of its "
+                "name) or more than 16 MiB of values; split it by longer prefixes",
+                "tree_keys", limits.tree_keys);
+        case What::tree_names:
+            return problem(
+                "the prefix would have more than 100000 keys, including deleted ones in the "
+                "history, which is more than a rollback examines; use a longer prefix",
+                "tree_names", limits.rolled_back_looked_at);
+        case What::undo_size:
+            return problem(
+                "one rollback could not undo the apply, because it would change more than 20000 "
+                "keys or replace more than 16 MiB; use a longer prefix, or delete old keys first",
+                "undo_bytes", limits.tree_bytes);
         case What::bytes_got:
             break;
     }
     return problem("the values to read exceed 4 MiB; read fewer keys in one transaction",
                    "bytes_got", limits.got_at_once);
+}
+
+Problem problem_for(const statemachine::TagRefused& outcome) {
+    static_assert(fields_of<statemachine::TagRefused> == 3);
+    const std::string tag = "the tag '" + outcome.name + "' of '" + outcome.prefix + "'";
+    if (outcome.reason == statemachine::TagRefused::Reason::exists)
+        return {Code::tag_exists, tag + " exists; choose another name, or replace it"};
+    return {Code::kept_by_tag,
+            tag + " keeps an old value of the key; nothing was erased; remove the tag first"};
 }
 
 Problem problem_for(const statemachine::QuotaExceeded& outcome) {
@@ -514,6 +543,28 @@ Problem problem_of(const statemachine::AccessRefused& refused) {
                                 "only an access token that the request presents can be rotated, "
                                 "and not a join token, a token from a sign-in, or a token whose "
                                 "successor is already in use");
+        case Reason::policy_granted:
+            return refusal_with("policy-in-use", "the issuer " + name +
+                                                     " grants the policy; remove that grant first");
+        case Reason::is_person:
+            return refusal_with("is-person",
+                                name +
+                                    " is a person, who gets policies and access tokens only by "
+                                    "signing in; change the grants of the issuer instead");
+        case Reason::name_taken:
+            return refusal_with("name-taken",
+                                "the name " + name +
+                                    " belongs to another subject (sub); an administrator can free "
+                                    "it with 'gavel identity rm'");
+        case Reason::too_many_policies:
+            return refusal_with(
+                "too-many-policies",
+                "the issuer's grants give " + name + " more than " +
+                    std::to_string(statemachine::listed_per_identity_max) +
+                    " policies; an administrator must combine policies or remove grants");
+        case Reason::outdated_jwt:
+            return refusal_with("outdated-jwt",
+                                "a newer JWT has given " + name + " other policies; get a new JWT");
         case Reason::last_operator:
             break;
     }

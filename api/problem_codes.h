@@ -51,6 +51,7 @@ struct ProblemCode {
     static constexpr Kind member_not_found{404, "member-not-found", "Member not found"};
     static constexpr Kind quota_not_found{404, "quota-not-found", "Quota not found"};
     static constexpr Kind schema_not_found{404, "schema-not-found", "Schema not found"};
+    static constexpr Kind tag_not_found{404, "tag-not-found", "Tag not found"};
     static constexpr Kind policy_not_found{404, "policy-not-found", "Policy not found"};
     static constexpr Kind identity_not_found{404, "identity-not-found", "Identity not found"};
     static constexpr Kind token_not_found{404, "token-not-found", "Access token not found"};
@@ -70,6 +71,8 @@ struct ProblemCode {
     static constexpr Kind stale_token{409, "stale-token", "Stale fencing token"};
     static constexpr Kind key_not_ephemeral{409, "key-not-ephemeral", "Key is not ephemeral"};
     static constexpr Kind key_is_ephemeral{409, "key-is-ephemeral", "Key is ephemeral"};
+    static constexpr Kind tag_exists{409, "tag-exists", "Tag already exists"};
+    static constexpr Kind kept_by_tag{409, "kept-by-tag", "A tag keeps the value"};
     static constexpr Kind too_much_at_once{409, "too-much-at-once",
                                            "Operation too large for one write"};
     static constexpr Kind epoch_mismatch{409, "epoch-mismatch", "Membership changed concurrently",

@@ -19,6 +19,13 @@ constexpr std::string_view keys_list[] = {"consistency", "min_revision", "limit"
                                           "revision",    "delimiter",    "values"};
 constexpr std::string_view key_history[] = {
     "consistency", "min_revision", "limit", "cursor", "key", "from", "to", "keys_only", "values"};
+constexpr std::string_view one_point[] = {"consistency", "min_revision", "at", "prefix", "key"};
+constexpr std::string_view log_pages[] = {"consistency", "min_revision", "limit", "cursor",
+                                          "prefix",      "since",        "until", "identity"};
+constexpr std::string_view diff_pages[] = {"consistency", "min_revision", "limit", "cursor",
+                                           "prefix",      "from",         "to"};
+constexpr std::string_view prefix_pages[] = {"consistency", "min_revision", "limit", "cursor",
+                                             "prefix"};
 constexpr std::string_view trials[] = {"dry_run"};
 constexpr std::string_view acquire[] = {"wait", "ttl", "leave_after"};
 constexpr std::string_view release[] = {"session", "token",  "force",
@@ -46,6 +53,8 @@ constexpr std::string_view forced[] = {"force"};
 constexpr std::string_view schema_set[] = {"check", "force"};
 constexpr std::string_view probes[] = {"verbose"};
 constexpr std::string_view one_key[] = {"key"};
+constexpr std::string_view of_tree[] = {"prefix"};
+constexpr std::string_view tag_list[] = {"consistency", "min_revision", "prefix"};
 constexpr std::string_view revokes[] = {"now", "ask_first"};
 constexpr std::string_view token_pages[] = {"consistency", "min_revision", "limit", "cursor",
                                             "identity"};
@@ -59,6 +68,8 @@ constexpr std::string_view tagged[] = {"if-match", "if-none-match"};
 constexpr Method get = Method::get, put = Method::put, post = Method::post, remove = Method::remove;
 
 using namespace route_rights;  // NOLINT(google-build-using-namespace)
+
+constexpr RouteRight reads_some_keys{Mode::needs, Extent::some, Realm::config, verb::read};
 
 constexpr Consumption writes_keys = consumes::write | consumes::keys;
 constexpr Consumption issues_token = consumes::write | consumes::tokens;
@@ -104,6 +115,10 @@ constexpr std::array rows{
     Route(get, "/v1/history", get_history, any_caller, consumes::nothing)
         .with_parameters(key_history),
     Route(post, "/v1/rollback", roll_back, any_caller, writes_keys)
+        .with_parameters(trials)
+        .with_body()
+        .with_conditions(guarded),
+    Route(post, "/v1/apply", apply_tree, any_caller, writes_keys)
         .with_parameters(trials)
         .with_body()
         .with_conditions(guarded),
@@ -161,6 +176,19 @@ constexpr std::array rows{
     Route(remove, "/v1/quotas", remove_quota, sets_quota, consumes::write),
     Route(put, "/v1/quotas/{prefix*}", set_quota, sets_quota, consumes::write).with_body(),
     Route(remove, "/v1/quotas/{prefix*}", remove_quota, sets_quota, consumes::write),
+    Route(get, "/v1/revision", get_revision, any_caller, consumes::nothing)
+        .with_parameters(one_point),
+    Route(get, "/v1/log", get_log, any_caller, consumes::nothing).with_parameters(log_pages),
+    Route(get, "/v1/diff", get_diff, any_caller, consumes::nothing).with_parameters(diff_pages),
+    Route(get, "/v1/deleted", list_deleted_keys, any_caller, consumes::nothing)
+        .with_parameters(prefix_pages),
+    Route(get, "/v1/tags", list_tags, reads_some_keys, consumes::nothing)
+        .with_parameters(tag_list),
+    Route(put, "/v1/tags/{name}", set_tag, any_caller, writes_keys)
+        .with_parameters(of_tree)
+        .with_body(),
+    Route(remove, "/v1/tags/{name}", remove_tag, any_caller, consumes::write)
+        .with_parameters(of_tree),
     Route(remove, "/v1/history", erase_history, operators_only, consumes::write)
         .with_parameters(one_key),
 
@@ -190,10 +218,10 @@ constexpr std::array rows{
     Route(remove, "/v1/access/identities/{name}", remove_identity, operators_only, consumes::write)
         .with_parameters(revokes)
         .with_conditions(tagged),
-    Route(get, "/v1/access/tokens", list_tokens, operators_only, consumes::nothing)
+    Route(get, "/v1/access/tokens", list_tokens, any_caller, consumes::nothing)
         .with_parameters(token_pages),
     Route(post, "/v1/access/tokens", create_token, operators_only, issues_token).with_body(),
-    Route(remove, "/v1/access/tokens/{id}", revoke_token, operators_only, consumes::write)
+    Route(remove, "/v1/access/tokens/{id}", revoke_token, any_caller, consumes::write)
         .with_parameters(revokes),
     Route(post, "/v1/access/invitations", invite_member, writes_members, consumes::write)
         .with_body(),

@@ -107,6 +107,15 @@ inline constexpr auto fields<Policy> = Fields{
     field<5, &Policy::allowance, NestedIfSet>,
 };
 
+template <>
+inline constexpr auto fields<Person> = Fields{
+    field<1, &Person::issuer, AccessName>,
+    field<2, &Person::subject, Text<subject_bytes_max>>,
+    field<3, &Person::grants, Packed<grants_per_issuer_max>>,
+    field<4, &Person::issued_at>,
+    field<5, &Person::expires_at, Duration>,
+};
+
 inline bool dates_all_policies_or_none(const Identity& identity) {
     return identity.assigned.empty() || identity.assigned.size() == identity.policies.size();
 }
@@ -130,6 +139,7 @@ inline constexpr auto fields<Identity> = Fields{
     inner_field<15, &Identity::allowance, &Allowance::tokens>,
     inner_field<16, &Identity::allowance, &Allowance::registrations>,
     field<17, &Identity::assigned, Packed<listed_per_identity_max>, one_holder_level>,
+    field<18, &Identity::person, Optional<Nested>, people_level>,
     check<dates_all_policies_or_none>,
 };
 
@@ -145,6 +155,17 @@ inline constexpr auto fields<ClaimRule> = Fields{
     field<2, &ClaimRule::identity, IssuerText>,
 };
 
+inline bool has_short_claims(const PolicyGrant& grant) {
+    return grant.claim_bytes() <= grant_bytes_max;
+}
+
+template <>
+inline constexpr auto fields<PolicyGrant> = Fields{
+    field<1, &PolicyGrant::claims, List<claims_per_rule_max>>,
+    field<2, &PolicyGrant::policy, AccessName>,
+    check<has_short_claims>,
+};
+
 template <>
 inline constexpr auto fields<Issuer> = Fields{
     field<1, &Issuer::name, AccessName>,
@@ -156,6 +177,8 @@ inline constexpr auto fields<Issuer> = Fields{
     field<7, &Issuer::revision>,
     field<8, &Issuer::keys_url, IssuerText, one_holder_level>,
     field<9, &Issuer::keys_ca, Text<issuer_ca_bytes_max>, one_holder_level>,
+    field<10, &Issuer::grants, List<grants_per_issuer_max>, people_level>,
+    field<11, &Issuer::name_claim, IssuerText, people_level>,
 };
 
 template <>
@@ -238,6 +261,8 @@ inline constexpr auto fields<SignIn> = Fields{
     field<5, &SignIn::issuer_revision>,
     field<6, &SignIn::may_be_operator>,
     field<7, &SignIn::is_renewal, Number, one_holder_level>,
+    field<8, &SignIn::grants, Packed<grants_per_issuer_max>, people_level>,
+    field<9, &SignIn::issued_at, Number, people_level>,
 };
 
 template <>
@@ -260,6 +285,7 @@ inline constexpr auto alternatives<AccessChange> = Alternatives{
     alternative<9, RemoveIssuer, Unwrapped<&RemoveIssuer::name, AccessName>>,
     alternative<10, SignIn>,
     alternative<11, RotateToken>,
+    alternative<12, RemoveOwnToken, Unwrapped<&RemoveOwnToken::id, Fixed64>, people_level>,
 };
 
 }  // namespace gavel::proto::wire

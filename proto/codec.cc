@@ -254,6 +254,12 @@ Result<RowValue> decode_row(Table table, std::string_view bytes) {
             return decoded_row<HistoryGap>(bytes);
         case Table::segments:
             return decoded_row<LogSegment>(bytes);
+        case Table::tags:
+            return decoded_row<Tag>(bytes);
+        case Table::tagged:
+            return decoded_row<TaggedValue>(bytes);
+        case Table::staged:
+            return decoded_row<StagedPart>(bytes);
         case Table::access:
             return decoded_access_row(bytes);
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <set>
@@ -269,15 +270,74 @@ inline constexpr auto fields<RollBack> = Fields{
     field<9, &RollBack::except, List<rollback_exceptions_max, KeyName>, one_holder_level>,
 };
 
+// Permissions are checked for the prefix alone.
+template <class Tree>
+bool has_only_puts_of_its_tree(const Tree& tree) {
+    return std::ranges::all_of(tree.puts, [&tree](const PutOperation& put) {
+        return put.key.starts_with(tree.prefix) && put.session == 0;
+    });
+}
+
+template <>
+inline constexpr auto fields<StagePuts> = Fields{
+    field<1, &StagePuts::prefix, KeyName>,
+    field<2, &StagePuts::puts, List<puts_per_part_max>>,
+    check<has_only_puts_of_its_tree<StagePuts>>,
+};
+
+template <>
+inline constexpr auto fields<DiscardPuts> = Fields{
+    field<1, &DiscardPuts::prefix, KeyName>,
+    field<2, &DiscardPuts::parts, Packed<staged_parts_max>>,
+};
+
+template <>
+inline constexpr auto fields<ApplyTree> = Fields{
+    field<1, &ApplyTree::prefix, KeyName>,
+    field<2, &ApplyTree::parts, Packed<staged_parts_max>>,
+    field<3, &ApplyTree::puts, List<puts_per_part_max>>,
+    field<4, &ApplyTree::prunes>,
+    field<5, &ApplyTree::if_as_at, Optional<Number>>,
+    field<6, &ApplyTree::author, Label>,
+    field<7, &ApplyTree::guard, Optional<Nested>>,
+    field<8, &ApplyTree::reason, Label>,
+    check<has_only_puts_of_its_tree<ApplyTree>>,
+};
+
+using TagName = Text<tag_name_bytes_max>;
+
+template <>
+inline constexpr auto fields<SetTag> = Fields{
+    field<1, &SetTag::name, TagName>,
+    field<2, &SetTag::prefix, KeyName>,
+    field<3, &SetTag::revision, Optional<Number>>,
+    field<4, &SetTag::replaces>,
+    field<5, &SetTag::author, Label>,
+    field<6, &SetTag::reason, Label>,
+};
+
+template <>
+inline constexpr auto fields<RemoveTag> = Fields{
+    field<1, &RemoveTag::name, TagName>,
+    field<2, &RemoveTag::prefix, KeyName>,
+};
+
 template <>
 inline constexpr auto fields<ErasePast> = Fields{field<1, &ErasePast::key, KeyName>};
+
+template <class WithSchema>
+bool is_long_only_if_extended(const WithSchema& schema) {
+    return schema.is_extended || schema.text.size() <= schema_bytes_max;
+}
 
 template <>
 inline constexpr auto fields<SetSchema> = Fields{
     field<1, &SetSchema::prefix, KeyName>,
-    field<2, &SetSchema::text, Text<schema_bytes_max>>,
+    field<2, &SetSchema::text, Text<extended_schema_bytes_max>>,
     field<3, &SetSchema::author, Label>,
     field<4, &SetSchema::only_replaces>,
+    field<5, &SetSchema::is_extended, Number, extended_schema_level>,
+    check<&is_long_only_if_extended<SetSchema>>,
 };
 
 template <>
@@ -444,6 +504,11 @@ inline constexpr auto alternatives<Command> = Alternatives{
     command_field<28, ConsulTransact, first_level>,
     command_field<29, EndKeyDelays, first_level>,
     command_field<30, ResumeLocks, one_holder_level>,
+    command_field<40, StagePuts, tree_level>,
+    command_field<41, DiscardPuts, tree_level>,
+    command_field<42, ApplyTree, tree_level>,
+    command_field<43, SetTag, tree_level>,
+    command_field<44, RemoveTag, tree_level>,
 };
 
 template <>

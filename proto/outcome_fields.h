@@ -131,6 +131,29 @@ inline constexpr auto fields<RollBackRefused> = Fields{
 };
 
 template <>
+inline constexpr auto fields<TreeApplied> = Fields{
+    field<1, &TreeApplied::created>,
+    field<2, &TreeApplied::changed>,
+    field<3, &TreeApplied::deleted>,
+    field<4, &TreeApplied::unchanged>,
+};
+
+template <>
+inline constexpr auto fields<TagSet> = Fields{
+    field<1, &TagSet::revision>,
+    field<2, &TagSet::keys>,
+    field<3, &TagSet::bytes>,
+    field<4, &TagSet::set_at>,
+};
+
+template <>
+inline constexpr auto fields<TagRefused> = Fields{
+    field<1, &TagRefused::reason, Enum<TagRefused::Reason::keeps_value>>,
+    field<2, &TagRefused::name, Text<tag_name_bytes_max>>,
+    field<3, &TagRefused::prefix, KeyName>,
+};
+
+template <>
 inline constexpr auto fields<SchemaChanged> = Fields{field<1, &SchemaChanged::present>};
 
 template <>
@@ -141,12 +164,12 @@ inline constexpr auto fields<PastErased> = Fields{field<1, &PastErased::values>}
 // The limits from `policies` on came with level 3, and those from `own_locks` on with level 8.
 template <>
 inline constexpr auto fields<LimitReached> = Fields{
-    field<1, &LimitReached::what, Enum<LimitReached::What::issuers>>,
+    field<1, &LimitReached::what, Enum<LimitReached::What::staged_time>>,
 };
 
 template <>
 inline constexpr auto fields<TooMuch> = Fields{
-    field<1, &TooMuch::what, Enum<TooMuch::What::bytes_compared>>,
+    field<1, &TooMuch::what, Enum<TooMuch::What::undo_size>>,
 };
 
 template <>
@@ -201,7 +224,7 @@ inline constexpr auto fields<AccessChanged> = Fields{
 
 template <>
 inline constexpr auto fields<AccessRefused> = Fields{
-    field<1, &AccessRefused::reason, Enum<AccessRefused::Reason::not_rotatable>>,
+    field<1, &AccessRefused::reason, Enum<AccessRefused::Reason::outdated_jwt>>,
     field<2, &AccessRefused::name, AccessNameOrNone>,
 };
 
@@ -249,6 +272,9 @@ inline constexpr auto alternatives<Outcome> = Alternatives{
     alternative<43, ConsulTransacted>,
     alternative<44, IdempotencyKeyExpired>,
     alternative<45, PartlyDeleted>,
+    alternative<46, TreeApplied>,
+    alternative<47, TagSet>,
+    alternative<48, TagRefused>,
 };
 
 }  // namespace gavel::proto::wire

@@ -165,10 +165,12 @@ inline constexpr auto fields<KeyDelay> = Fields{
 template <>
 inline constexpr auto fields<Schema> = Fields{
     field<1, &Schema::prefix, KeyName>,
-    field<2, &Schema::text, Text<schema_bytes_max, 1>>,
+    field<2, &Schema::text, Text<extended_schema_bytes_max, 1>>,
     field<3, &Schema::author, Label>,
     field<4, &Schema::revision>,
     field<5, &Schema::set_at>,
+    field<6, &Schema::is_extended, Number, extended_schema_level>,
+    check<&is_long_only_if_extended<Schema>>,
 };
 
 inline bool has_a_bound(const Quota& quota) { return quota.bounds.any(); }
@@ -180,6 +182,40 @@ inline constexpr auto fields<Quota> = Fields{
     inner_field<3, &Quota::bounds, &QuotaBounds::keys, Optional<Number>>,
     inner_field<4, &Quota::bounds, &QuotaBounds::sessions, Optional<Number>>,
     check<has_a_bound>,
+};
+
+// ---- Trees (level 9) ----------------------------------------------------------------------------
+
+template <>
+inline constexpr auto fields<Tag> = Fields{
+    field<1, &Tag::id>,
+    field<2, &Tag::name, TagName>,
+    field<3, &Tag::prefix, KeyName>,
+    field<4, &Tag::revision>,
+    field<5, &Tag::keys>,
+    field<6, &Tag::bytes>,
+    field<7, &Tag::set_at>,
+    field<8, &Tag::author, Label>,
+    field<9, &Tag::reason, Label>,
+    field<10, &Tag::identity, Label>,
+};
+
+inline bool has_a_value(const TaggedValue& kept) { return kept.value != nullptr; }
+
+template <>
+inline constexpr auto fields<TaggedValue> = Fields{
+    field<1, &TaggedValue::tag>,
+    field<2, &TaggedValue::value, Shared>,
+    check<has_a_value>,
+};
+
+template <>
+inline constexpr auto fields<StagedPart> = Fields{
+    field<1, &StagedPart::id>,
+    field<2, &StagedPart::prefix, KeyName>,
+    field<3, &StagedPart::puts, List<puts_per_part_max>>,
+    field<4, &StagedPart::at, Duration>,
+    check<has_only_puts_of_its_tree<StagedPart>>,
 };
 
 // ---- The history of watches ---------------------------------------------------------------------

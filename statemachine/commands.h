@@ -359,6 +359,7 @@ struct SetSchema {
     std::string text{};  // Empty: there is to be none.
     std::string author{};
     bool only_replaces{};  // If-Match: *
+    bool is_extended{};    // As in Schema.
     bool operator==(const SetSchema&) const = default;
 };
 
@@ -458,12 +459,59 @@ struct ResumeLocks {
     bool operator==(const ResumeLocks&) const = default;
 };
 
+// Stores a part of a large ApplyTree for a short time; from level 9 on, like the next four. The
+// command's revision identifies the part.
+struct StagePuts {
+    std::string prefix{};
+    std::vector<PutOperation> puts{};
+    bool operator==(const StagePuts&) const = default;
+};
+
+// Frees the parts of an apply that has failed.
+struct DiscardPuts {
+    std::string prefix{};
+    std::vector<Revision> parts{};
+    bool operator==(const DiscardPuts&) const = default;
+};
+
+// Writes those of the puts that differ from their keys, all at one revision or none. It is refused
+// unless one RollBack of the prefix could undo it. Every put is below the prefix and has no
+// session.
+struct ApplyTree {
+    std::string prefix{};
+    std::vector<Revision> parts{};  // These hold further puts, and are used up.
+    std::vector<PutOperation> puts{};
+    bool prunes{};                       // It deletes the other permanent keys with the prefix.
+    std::optional<Revision> if_as_at{};  // As in RollBack.
+    std::string author{};
+    std::optional<Guard> guard{};
+    std::string reason{};
+    bool operator==(const ApplyTree&) const = default;
+};
+
+// Names the state of a prefix at a revision, and keeps its values.
+struct SetTag {
+    std::string name{};
+    std::string prefix{};
+    std::optional<Revision> revision{};  // The default is the current one.
+    bool replaces{};
+    std::string author{};
+    std::string reason{};
+    bool operator==(const SetTag&) const = default;
+};
+
+struct RemoveTag {
+    std::string name{};
+    std::string prefix{};
+    bool operator==(const RemoveTag&) const = default;
+};
+
 using Command =
     std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
                  LeaveQueue, EndLockDelay, PutKey, DeleteKey, ChangeMembers, PinMembers,
                  AcquireLocks, Transact, DeletePrefix, RollBack, SetQuota, SetSchema,
                  ExpireSessions, RaiseLevel, ChangeAccess, NoteTokenUses, ErasePast, ConsulTransact,
-                 EndKeyDelays, ResumeLocks>;
+                 EndKeyDelays, ResumeLocks, StagePuts, DiscardPuts, ApplyTree, SetTag, RemoveTag>;
 
 // A client's Idempotency-Key and what it was used for: the same key with another fingerprint is
 // refused.

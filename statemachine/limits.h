@@ -31,10 +31,10 @@ struct Limits {
     std::size_t versions_per_key = 100;          // Old values and deletions of one key.
     std::uint64_t version_bytes = 128ULL << 20;  // Of all keys together.
     std::int64_t version_ms = 30LL * 24 * 3600 * 1000;
-    std::size_t rolled_back_keys = 10'000;        // Changed by one RollBack.
-    std::size_t rolled_back_looked_at = 100'000;  // Keys with the prefix, gone ones included.
-    std::uint64_t rolled_back_bytes = 4ULL << 20;
-    std::size_t request_window = 4'096;  // Numbers remembered per member: RequestWindow.
+    std::size_t rolled_back_keys = 10'000;         // Changed by one RollBack, below level 9.
+    std::size_t rolled_back_looked_at = 100'000;   // Keys with the prefix, gone ones included.
+    std::uint64_t rolled_back_bytes = 4ULL << 20;  // Below level 9.
+    std::size_t request_window = 4'096;            // Numbers remembered per member: RequestWindow.
     std::size_t voters = 7;
     std::size_t members = 32;          // Voters and learners of one epoch.
     std::size_t pending_epochs = 16;   // Decided, and not governing yet.
@@ -66,8 +66,20 @@ struct Limits {
     // `waiters`, `tokens` and the number of lock-delays by the reserve.
     std::size_t operator_reserve = 1'024;
     std::size_t issuers = 64;
+    // From level 9 on (statemachine/access/people.h). People do not count as `identities`. One who
+    // has no token is kept as long as an idempotency key, so that a late retry is still recognised.
+    std::size_t people = 4'096;
+    std::size_t tokens_per_person = 64;  // Unless one of the person's policies sets a limit.
+    std::int64_t idle_person_ms = 24LL * 3600 * 1000;
     // From level 9 on. With its header, a segment of the change log fits an allocation of 64 KiB.
     std::size_t segment_bytes = (64 << 10) - 8;
+    // From level 9 on (statemachine/trees/): one apply or tag, all tags, and all staged parts.
+    std::size_t tree_keys = 10'000;
+    std::uint64_t tree_bytes = 16ULL << 20;
+    std::size_t tags = 4'096;
+    std::uint64_t tagged_bytes = 256ULL << 20;
+    std::uint64_t staged_bytes = 128ULL << 20;
+    std::int64_t staged_ms = 120'000;
 };
 
 // Below level 9, a command that is marked with Entry::spares_room removes so many versions of keys.
@@ -79,9 +91,14 @@ inline constexpr std::size_t versions_shed_per_command = 64;
 inline constexpr std::size_t name_bytes_max = 400;  // Names of locks, and of keys below level 8.
 inline constexpr std::size_t key_name_bytes_max = 2'048;
 inline constexpr std::size_t rollback_exceptions_max = 100;
+inline constexpr std::size_t tag_name_bytes_max = 63;
+inline constexpr std::size_t tagged_key_overhead_bytes = 256;  // Counts for Limits::tagged_bytes.
+inline constexpr std::size_t staged_parts_max = 256;           // Of one apply.
+inline constexpr std::size_t puts_per_part_max = 10'000;
 inline constexpr std::size_t label_bytes_max = 256;  // Session names, authors, reasons, types.
 inline constexpr std::size_t metadata_bytes_max = 4'096;
-inline constexpr std::size_t schema_bytes_max = 64 << 10;
+inline constexpr std::size_t schema_bytes_max = 64 << 10;  // Unless it is extended.
+inline constexpr std::size_t extended_schema_bytes_max = 1 << 20;
 inline constexpr std::size_t value_bytes_max = 1 << 20;
 inline constexpr std::size_t idempotency_key_bytes_max = 255;
 inline constexpr std::size_t row_key_bytes_max = key_name_bytes_max + 11;  // state.h, RowKey.
@@ -110,6 +127,8 @@ inline constexpr std::size_t issuer_keys_bytes_max = 64 << 10;
 inline constexpr std::size_t issuer_ca_bytes_max = 16 << 10;
 inline constexpr std::size_t rules_per_issuer_max = 64;
 inline constexpr std::size_t claims_per_rule_max = 8;
+inline constexpr std::size_t grants_per_issuer_max = 256;
+inline constexpr std::size_t grant_bytes_max = 1'024;  // Its claims and patterns together.
 inline constexpr std::size_t subject_bytes_max = 512;
 inline constexpr std::int64_t sign_in_ttl_ms_max = 24LL * 3600 * 1000;
 inline constexpr std::int64_t rotation_grace_ms_max = 24LL * 3600 * 1000;

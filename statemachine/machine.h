@@ -27,8 +27,10 @@
 namespace gavel::statemachine {
 
 struct AccessState;
+class ChangeLog;
 class PreparedRows;
 class Rights;
+class Tags;
 
 // What executing one command did.
 struct Applied {
@@ -184,6 +186,7 @@ public:
     std::size_t slots_to_shed(std::uint64_t bytes) const;
     // By prefix.
     std::vector<Ptr<Schema>> schemas() const;
+    const Tags& tags() const;
     // That of everything first; then by prefix.
     std::vector<QuotaView> quotas() const;
     // The changes above `since`, oldest first, at most `limit`. Complete only when
@@ -193,6 +196,8 @@ public:
     // See History for these two.
     ChangePage changes_after(Revision after, Selectors selectors, PageSize size) const;
     void visit_notable_events(Selectors selectors, const EventVisitor& visit) const;
+    const DeletedKeys& deleted_keys() const;
+    const ChangeLog* change_log() const;  // Null below level 9.
 
 private:
     class Impl;

@@ -191,7 +191,12 @@ struct LimitReached {
         own_lock_delays,
         own_clients,
         own_tokens,
-        issuers
+        issuers,
+        // From level 9 on.
+        tags,
+        tagged_bytes,
+        staged_bytes,
+        staged_time
     };
     What what{};
     bool operator==(const LimitReached&) const = default;
@@ -276,7 +281,15 @@ struct PartlyDeleted {
 };
 // More than one command may do. Changes nothing.
 struct TooMuch {
-    enum class What : std::uint8_t { keys_deleted, bytes_got, bytes_compared };
+    enum class What : std::uint8_t {
+        keys_deleted,
+        bytes_got,
+        bytes_compared,
+        // From level 9 on.
+        tree_size,   // Of an apply or a tag.
+        tree_names,  // The prefix has more names than a rollback examines.
+        undo_size    // No rollback could undo the apply.
+    };
     What what{};
     bool operator==(const TooMuch&) const = default;
 };
@@ -328,7 +341,13 @@ struct AccessRefused {
         no_such_issuer,
         issuer_changed,       // The JWT must be verified again.
         operator_from_claim,  // The name of the operator `name` was taken from a claim.
-        not_rotatable         // The caller presented no token, an invitation or a sign-in token.
+        not_rotatable,        // The caller presented no token, an invitation or a sign-in token.
+        // From level 9 on. All but the first name an identity.
+        policy_granted,     // By the issuer `name`.
+        is_person,          // Only sign-ins by the issuer's grants change it or give it tokens.
+        name_taken,         // It belongs to another subject.
+        too_many_policies,  // The JWT matches grants of more policies than an identity can have.
+        outdated_jwt        // A newer JWT has given it other policies.
     };
     Reason reason{};
     std::string name{};
@@ -368,6 +387,36 @@ struct ConsulTransacted {
     bool operator==(const ConsulTransacted&) const = default;
 };
 
+// How many keys an ApplyTree affected.
+struct TreeApplied {
+    std::uint64_t created{};
+    std::uint64_t changed{};
+    std::uint64_t deleted{};
+    std::uint64_t unchanged{};
+    bool has_changes() const { return created + changed + deleted > 0; }
+    bool operator==(const TreeApplied&) const = default;
+};
+
+// These are the fields of the new Tag that its command does not state.
+struct TagSet {
+    Revision revision{};
+    std::uint64_t keys{};
+    std::uint64_t bytes{};
+    TimeMs set_at{};
+    bool operator==(const TagSet&) const = default;
+};
+// Changes nothing.
+struct TagRefused {
+    enum class Reason : std::uint8_t {
+        exists,
+        keeps_value  // The tag keeps a value that an ErasePast would have to erase.
+    };
+    Reason reason{};
+    std::string name{};
+    std::string prefix{};
+    bool operator==(const TagRefused&) const = default;
+};
+
 using Outcome =
     std::variant<Done, SessionOpened, SessionEnded, SessionNotFound, LockGranted, LockQueued,
                  LockHeld, LockReleased, LeftQueue, NotHolder, KeyPut, KeyDeleted, KeyNotFound,
@@ -375,21 +424,21 @@ using Outcome =
                  MembersChanged, EpochMismatch, MembersRefused, Deadlock, LockRefused, Transacted,
                  StaleToken, PrefixDeleted, TooMuch, RolledBack, RollBackRefused, QuotaExceeded,
                  StorageFull, RuleNotFound, SchemaChanged, SessionEnding, Denied, AccessChanged,
-                 AccessRefused, PastErased, ConsulTransacted, IdempotencyKeyExpired,
-                 PartlyDeleted>;
+                 AccessRefused, PastErased, ConsulTransacted, IdempotencyKeyExpired, PartlyDeleted,
+                 TreeApplied, TagSet, TagRefused>;
 
 // Every outcome has its place in one of these five lists; is_passing() does not compile otherwise.
 template <class T>
 concept Success =
     OneOf<T, Done, SessionOpened, SessionEnded, SessionEnding, LockGranted, LockQueued,
           LockReleased, LeftQueue, KeyPut, KeyDeleted, PrefixDeleted, Transacted, RolledBack,
-          MembersChanged, AccessChanged, PastErased, ConsulTransacted>;
+          MembersChanged, AccessChanged, PastErased, ConsulTransacted, TreeApplied, TagSet>;
 // A repeat under the same Idempotency-Key gets the same refusal.
 template <class T>
 concept KeptRefusal =
     OneOf<T, SessionNotFound, LockHeld, NotHolder, KeyNotFound, PreconditionFailed,
           IdempotencyKeyReused, RequestTooOld, EpochMismatch, MembersRefused, Deadlock, LockRefused,
-          StaleToken, RuleNotFound, AccessRefused, IdempotencyKeyExpired>;
+          StaleToken, RuleNotFound, AccessRefused, IdempotencyKeyExpired, TagRefused>;
 // There was no room, or it was too much at once: the same command may go well another time.
 template <class T>
 concept LackOfRoom = OneOf<T, LimitReached, TooMuch, RollBackRefused, QuotaExceeded, StorageFull>;

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "statemachine/commands.h"
 #include "statemachine/outcomes.h"
 #include "statemachine/types.h"
 
@@ -276,6 +277,8 @@ struct Schema {
     std::string author{};
     Revision revision{};  // Of the command that set it.
     TimeMs set_at{};
+    // The text is read by the rules of level 9, which enforce more than those before.
+    bool is_extended{};
     bool operator==(const Schema&) const = default;
 };
 
@@ -284,6 +287,36 @@ struct Quota {
     std::string prefix{};  // Empty: of everything.
     QuotaBounds bounds{};
     bool operator==(const Quota&) const = default;
+};
+
+// A name for the state of a prefix; from level 9 on, like the next two.
+struct Tag {
+    Revision id{};  // This is the revision of the command that set it.
+    std::string name{};
+    std::string prefix{};
+    Revision revision{};
+    std::uint64_t keys{};
+    std::uint64_t bytes{};  // Of names and values together.
+    TimeMs set_at{};
+    std::string author{};
+    std::string reason{};
+    std::string identity{};  // As in KeyValue.
+    bool operator==(const Tag&) const = default;
+};
+
+// A key as it was at the revision of a tag.
+struct TaggedValue {
+    Revision tag{};  // Tag::id
+    Ptr<KeyValue> value{};
+};
+
+// The puts of a StagePuts.
+struct StagedPart {
+    Revision id{};  // This is the revision of that command.
+    std::string prefix{};
+    std::vector<PutOperation> puts{};
+    TimeMs at{};  // By the age clock.
+    bool operator==(const StagedPart&) const = default;
 };
 
 // A member that left: its id is never used again.
@@ -392,12 +425,17 @@ enum class Table : std::uint8_t {
     delays = 13,
     writes = 14,
     gaps = 15,
-    segments = 16
+    segments = 16,
+    tags = 17,
+    tagged = 18,
+    staged = 19
 };
 
 // Names a row. Keys have at most row_key_bytes_max bytes, and are ordered bytewise:
 //   sessions, history   8 bytes, big-endian id or revision
 //   segments            8 bytes, big-endian number
+//   tags, staged        8 bytes, big-endian id
+//   tagged              8 bytes, big-endian id of the tag, and the key's name
 //   locks, keys, delays the name
 //   waiters             8 bytes, big-endian place, and the lock's name
 //   requests            2 bytes member, 8 bytes number modulo the window, big-endian
@@ -418,11 +456,12 @@ struct RowKey {
 };
 
 // monostate: the row is gone.
-using RowValue = std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>,
-                              Ptr<Change>, Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>,
-                              Ptr<PastVersion>, Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>,
-                              Ptr<Policy>, Ptr<Identity>, Ptr<AccessToken>, Ptr<KeyDelay>,
-                              Ptr<WriteRecord>, Ptr<HistoryGap>, Ptr<Issuer>, Ptr<LogSegment>>;
+using RowValue =
+    std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>, Ptr<Change>,
+                 Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>, Ptr<PastVersion>,
+                 Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>, Ptr<Policy>, Ptr<Identity>,
+                 Ptr<AccessToken>, Ptr<KeyDelay>, Ptr<WriteRecord>, Ptr<HistoryGap>, Ptr<Issuer>,
+                 Ptr<LogSegment>, Ptr<Tag>, Ptr<TaggedValue>, Ptr<StagedPart>>;
 
 struct Row {
     Row() = default;

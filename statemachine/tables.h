@@ -19,6 +19,8 @@
 #include "statemachine/session_cleanup.h"
 #include "statemachine/sessions.h"
 #include "statemachine/state.h"
+#include "statemachine/trees/staging.h"
+#include "statemachine/trees/tags.h"
 
 namespace gavel::statemachine {
 
@@ -27,6 +29,13 @@ struct Tables {
     explicit Tables(const Limits& given) : limits(given) { history = &*old_histories; }
     Tables(const Tables&) = delete;  // The tables refer to the limits and to each other.
     Tables& operator=(const Tables&) = delete;
+
+    // Returns what counts against a quota of this prefix.
+    Use quota_use(std::string_view prefix) const {
+        Use use = keys.use_of(prefix);
+        use.bytes += tags.bytes_under(prefix);
+        return use;
+    }
 
     Limits limits;
     Globals globals;
@@ -41,7 +50,9 @@ struct Tables {
     Gaps gaps{limits.history_gaps};
     std::optional<legacy::Histories> old_histories{std::in_place, limits, gaps, keys};
     ChangeLog change_log{limits, globals, gaps, keys};
-    Timeline timeline{limits, keys, history};
+    Tags tags{limits, quotas};
+    Staging staging{limits};
+    Timeline timeline{limits, keys, history, tags};
     Transaction transaction{keys, locks, sessions};
     KeyDelays delays;
     AccessRegistry registry{limits};

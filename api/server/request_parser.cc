@@ -122,6 +122,9 @@ std::optional<std::string> take_authority(std::string& target) {
     return authority;
 }
 
+// The largest tree fits in Base64, with its names.
+constexpr std::size_t apply_body_bytes_max = 32U << 20U;
+
 Problem too_long(ProblemKind code, const char* what, std::size_t most) {
     return {code, std::string(what) + " is longer than " + std::to_string(most) + " bytes"};
 }
@@ -172,7 +175,7 @@ public:
 
 private:
     const std::size_t header_bytes_max_;
-    const std::size_t body_bytes_max_;
+    std::size_t body_bytes_max_;
     const std::span<const std::string_view> ignored_fields_;
     std::size_t header_bytes_{};  // That Beast has taken.
     std::uint64_t chunk_left_{};
@@ -227,6 +230,10 @@ private:
         request.target.assign(target.data(), target.size());
         request.http_1_0 = version == 10;
         authority_ = take_authority(request.target);
+        if (request.method == Method::post && request.path() == "/v1/apply") {
+            body_bytes_max_ = std::max(body_bytes_max_, apply_body_bytes_max);
+            body_limit(body_bytes_max_);
+        }
         if (verb == http::verb::unknown) {
             problem = {ProblemCode::unknown_method,
                        "the supported methods are GET, HEAD, PUT, POST, DELETE and OPTIONS"};

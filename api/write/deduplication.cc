@@ -77,8 +77,14 @@ void turn_into_probe(statemachine::Transact& command) {
     *first = PutOperation{.schema = statemachine::no_schema};
 }
 
+statemachine::Command bare_probe() {
+    const statemachine::PutOperation put{.key = "unfit", .schema = statemachine::no_schema};
+    return statemachine::Transact{.then = {put}};
+}
+
 statemachine::Command probe_for(statemachine::Command command) {
     using statemachine::no_schema;
+    if (std::holds_alternative<statemachine::ApplyTree>(command)) return bare_probe();
     if (auto* put = std::get_if<statemachine::PutKey>(&command)) put->schema = no_schema;
     if (auto* transact = std::get_if<statemachine::Transact>(&command)) turn_into_probe(*transact);
     if (auto* back = std::get_if<statemachine::RollBack>(&command)) back->judged = no_schema;
@@ -169,8 +175,7 @@ void respond_if_repeated(const CallPtr& call, Finish finish,
                          std::function<void(const CallPtr&)> proceed) {
     if (idempotency_key_of(*call) == nullptr) return proceed(call);
     call->fingerprint = hash_request(call->request, call->request.body);
-    const statemachine::PutOperation probe{.key = "unfit", .schema = statemachine::no_schema};
-    submit_once(call, statemachine::Transact{.then = {probe}},
+    submit_once(call, bare_probe(),
                 [finish = std::move(finish), proceed = std::move(proceed),
                  revision = call->revision](const CallPtr& back, const core::Executed& executed) {
                     if (!statemachine::is_passing(executed.outcome)) return finish(back, executed);

@@ -8,6 +8,7 @@
 
 #include "api/access/authorisation.h"
 #include "api/resources/resources.h"
+#include "api/write/staged_apply.h"
 #include "api/write/validation.h"
 
 namespace gavel::api {
@@ -62,10 +63,12 @@ private:
     void deduplicate(const std::optional<Problem>& violation) {
         if (finish_preview_) return violation ? respond(call_, *violation) : look();
         if (violation) return reject_unless_repeated(call_, command_, *violation, finish_);
-        submit_once(call_, command_,
-                    [self = shared_from_this()](const CallPtr&, const core::Executed& executed) {
-                        self->on_executed(executed);
-                    });
+        Finish finish = [self = shared_from_this()](const CallPtr&,
+                                                    const core::Executed& executed) {
+            self->on_executed(executed);
+        };
+        if (needs_staging(command_)) return submit_in_parts(call_, command_, std::move(finish));
+        submit_once(call_, command_, std::move(finish));
     }
 
     void on_executed(const core::Executed& executed) {

@@ -2,6 +2,8 @@
 
 #include <variant>
 
+#include "statemachine/trees/staging.h"
+
 namespace gavel::core {
 namespace {
 
@@ -32,6 +34,12 @@ struct Content {
     std::uint64_t operator()(const Ptr<LogSegment>& segment) const {
         return fixed + segment->records.size();
     }
+    std::uint64_t operator()(const Ptr<TaggedValue>& kept) const { return (*this)(kept->value); }
+    std::uint64_t operator()(const Ptr<StagedPart>& part) const {
+        std::uint64_t bytes = fixed;
+        for (const PutOperation& put : part->puts) bytes += staged_bytes(put);
+        return bytes;
+    }
     std::uint64_t operator()(const Ptr<Schema>& schema) const {
         return fixed + schema->text.size();
     }
@@ -52,7 +60,9 @@ struct Content {
     std::uint64_t operator()(const Ptr<Issuer>& issuer) const {
         std::uint64_t bytes =
             fixed + issuer->issuer.size() + issuer->audience.size() + issuer->keys.size();
-        bytes += issuer->keys_url.size() + issuer->keys_ca.size();
+        bytes += issuer->keys_url.size() + issuer->keys_ca.size() + issuer->name_claim.size();
+        for (const PolicyGrant& grant : issuer->grants)
+            bytes += grant.policy.size() + grant.claim_bytes();
         for (const ClaimRule& rule : issuer->rules) {
             bytes += rule.identity.size();
             for (const ClaimPattern& one : rule.claims)

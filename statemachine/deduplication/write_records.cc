@@ -21,6 +21,9 @@ struct VariableBytes {
     std::uint64_t operator()(const LockRefused& refused) const { return refused.lock.size(); }
     std::uint64_t operator()(const RollBackRefused& refused) const { return refused.key.size(); }
     std::uint64_t operator()(const AccessRefused& refused) const { return refused.name.size(); }
+    std::uint64_t operator()(const TagRefused& refused) const {
+        return refused.name.size() + refused.prefix.size();
+    }
     std::uint64_t operator()(const Transacted& done) const { return 16 * done.results.size(); }
     std::uint64_t operator()(const MembersChanged& done) const { return 2 * done.added.size(); }
     std::uint64_t operator()(const ConsulTransacted& done) const {

@@ -1,10 +1,12 @@
 #include "statemachine/keys/timeline.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
 #include "statemachine/legacy/level_1.h"
+#include "statemachine/trees/tree_size.h"
 
 namespace gavel::statemachine {
 
@@ -46,6 +48,13 @@ Revision lasting_revision(const Ptr<KeyValue>& value) {
     return value && !is_ephemeral(value) ? value->modified : 0;
 }
 
+// Returns at most `limit` of the values whose keys are after `after`.
+Tags::Values tagged_after(Tags::Values values, std::string_view after, std::size_t limit) {
+    const auto is_passed = [after](const Ptr<KeyValue>& value) { return value->key <= after; };
+    const Tags::Values rest(std::ranges::partition_point(values, is_passed), values.end());
+    return rest.first(std::min(limit, rest.size()));
+}
+
 }  // namespace
 
 KeyAt Timeline::at(std::string_view key, Revision revision) const {
@@ -54,6 +63,10 @@ KeyAt Timeline::at(std::string_view key, Revision revision) const {
 
 KeyAt Timeline::at(const Name& one, Revision revision, FormatLevel level) const {
     if (one.present && one.present->modified <= revision) return {one.present, true};
+    if (const auto tagged = tags_.values_at(one.key, revision)) {
+        const bool existed = !tagged->empty() && tagged->front()->key == one.key;
+        return {existed ? tagged->front() : nullptr, true};
+    }
     if (const auto version = history_->version_at(one.key, revision)) {
         const auto* put = std::get_if<Ptr<KeyValue>>(&*version);
         return {put != nullptr ? *put : nullptr, true};
@@ -86,6 +99,13 @@ Revision Timeline::absent_from(const KeyValue& value) const {
 
 KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size_t limit,
                       Revision revision) const {
+    if (const auto tagged = tags_.values_at(prefix, revision)) {
+        const auto page = tagged_after(*tagged, after, limit);
+        const std::string_view last = page.empty() ? after : std::string_view(page.back()->key);
+        return {.keys = {page.begin(), page.end()},
+                .last = std::string(last),
+                .more = !tagged_after(*tagged, last, 1).empty()};
+    }
     // A name of which nothing is known has been forgotten if it ever was.
     const Revision floor = history_->key_floor(prefix, true);
     if (revision < floor) return {.forgotten = Forgotten{{}, floor}};
@@ -141,6 +161,25 @@ KeysAt Timeline::list_pinned(const ListPins& pins, std::string_view pinned, std:
     return found;
 }
 
+Result<std::vector<Ptr<KeyValue>>, Outcome> Timeline::tree_at(std::string_view prefix,
+                                                              Revision revision) const {
+    if (name_count(prefix, limits_.rolled_back_looked_at + 1) > limits_.rolled_back_looked_at)
+        return Outcome(TooMuch{TooMuch::What::tree_names});
+    std::vector<Ptr<KeyValue>> values;
+    TreeSize size;
+    for (KeysAt page{.more = true}; page.more;) {
+        page = list(prefix, page.last, planned_at_once, revision);
+        if (const auto& lost = page.forgotten)
+            return Outcome(refusal(RollBackRefused::Reason::compacted, lost->key, lost->oldest));
+        for (Ptr<KeyValue>& value : page.keys) {
+            size.add(value->key, value->value.size());
+            values.push_back(std::move(value));
+        }
+        if (!size.fits_a_tree(limits_)) return Outcome(TooMuch{TooMuch::What::tree_size});
+    }
+    return values;
+}
+
 std::size_t Timeline::name_count(std::string_view prefix, std::size_t most) const {
     const std::size_t deleted = deleted_names(prefix, {}, most).size();
     return std::min<std::size_t>(most, keys_.use_of(prefix).keys + deleted);
@@ -186,7 +225,10 @@ public:
           unmatched_(command.except.begin(), command.except.end()) {
         const Revision floor =
             command.is_prefix ? timeline.history_->key_floor(command.target, true) : 0;
-        if (std::min(command.to, command.if_as_at.value_or(command.to)) < floor)
+        const auto is_lost = [&](Revision revision) {
+            return revision < floor && !timeline.tags_.values_at(command.target, revision);
+        };
+        if (is_lost(command.to) || is_lost(command.if_as_at.value_or(command.to)))
             refused_ = refusal(Reason::compacted, {}, floor);
     }
 
@@ -260,7 +302,8 @@ private:
             return std::nullopt;
         }
         if (!then.known) return forgotten(one);
-        has_compared_ = has_compared_ || one.present || timeline_.history_->has_versions(one.key);
+        has_compared_ =
+            has_compared_ || one.present || then.value || timeline_.history_->has_versions(one.key);
         if (is_same(one.present, then.value)) return std::nullopt;
         return refused_ ? std::nullopt : add({one.present, then.value});
     }
@@ -268,7 +311,14 @@ private:
     std::optional<RollBackRefused> add(RollBackPlan::Change change) {
         const Limits& limits = timeline_.limits_;
         bytes_ += restored_footprint(change, command_);
+        size_.add(change.past ? change.past->key : change.present->key,
+                  change.past ? change.past->value.size() : 0);
         plan_.changes.push_back(std::move(change));
+        if (level_ >= tree_level) {
+            if (size_.fits_a_rollback(limits)) return std::nullopt;
+            return refusal(size_.has_too_many_changes(limits) ? Reason::too_many_keys
+                                                              : Reason::too_large);
+        }
         if (plan_.changes.size() > limits.rolled_back_keys) return refusal(Reason::too_many_keys);
         if (bytes_ > limits.rolled_back_bytes) return refusal(Reason::too_large);
         return std::nullopt;
@@ -279,7 +329,8 @@ private:
     FormatLevel level_;
     std::set<std::string_view> unmatched_;  // These exceptions have matched no key so far.
     RollBackPlan plan_{};
-    std::uint64_t bytes_{};
+    std::uint64_t bytes_{};  // This is the measure below level 9.
+    TreeSize size_{};
     std::optional<RollBackRefused> refused_{};  // The first refusal decides.
     bool has_compared_{};
     std::string skipped_{};  // This is the first key that belongs to a session.
@@ -297,8 +348,13 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
     Planner planner(*this, command, level);
     std::size_t looked_at = 0;
     std::string after;
+    const std::array tagged{
+        tags_.values_at(command.target, command.to).value_or(Tags::Values()),
+        command.if_as_at
+            ? tags_.values_at(command.target, *command.if_as_at).value_or(Tags::Values())
+            : Tags::Values()};
     for (bool more = true; more;) {
-        const auto piece = command.is_prefix ? names(command.target, after, planned_at_once)
+        const auto piece = command.is_prefix ? names(command.target, after, planned_at_once, tagged)
                                              : std::vector<Name>{name(command.target)};
         // This refusal goes before those of single keys, so the walk goes on behind them.
         looked_at += piece.size();
@@ -312,9 +368,16 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
 }
 
 std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string_view after,
-                                            std::size_t limit) const {
+                                            std::size_t limit,
+                                            std::span<const Tags::Values> tagged) const {
     auto present = keys_.list(prefix, after, limit);
-    const auto past = deleted_names(prefix, after, limit);
+    auto past = deleted_names(prefix, after, limit);
+    for (const Tags::Values values : tagged) {
+        if (values.empty()) continue;
+        for (const auto& value : tagged_after(values, after, limit)) past.push_back(value->key);
+        std::ranges::sort(past);
+        past.erase(std::ranges::unique(past).begin(), past.end());
+    }
     std::vector<Name> names;
     names.reserve(std::max(present.size(), past.size()));
     auto here = present.begin();

@@ -1,23 +1,26 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
+#include "base/result.h"
 #include "statemachine/commands.h"
 #include "statemachine/history/history.h"
 #include "statemachine/keys/keys.h"
 #include "statemachine/keys/past.h"
 #include "statemachine/limits.h"
 #include "statemachine/retention/list_pins.h"
+#include "statemachine/trees/tags.h"
 
 namespace gavel::statemachine {
 
-// The keys at any revision: what is there now and what was there before, read as one.
+// The keys at any revision: their current values, their history and the tags, read as one.
 class Timeline {
 public:
-    Timeline(const Limits& limits, const Keys& keys, History* const& history)
-        : limits_(limits), keys_(keys), history_(history) {}
+    Timeline(const Limits& limits, const Keys& keys, History* const& history, const Tags& tags)
+        : limits_(limits), keys_(keys), history_(history), tags_(tags) {}
 
     KeyAt at(std::string_view key, Revision revision) const;
     KeysAt list(std::string_view prefix, std::string_view after, std::size_t limit,
@@ -26,6 +29,9 @@ public:
     // `revision`.
     KeysAt list_pinned(const ListPins& pins, std::string_view pinned, std::string_view prefix,
                        std::string_view after, std::size_t limit, Revision revision) const;
+    // Returns all keys with the prefix, or the refusal if they are unknown or too many for a tag.
+    Result<std::vector<Ptr<KeyValue>>, Outcome> tree_at(std::string_view prefix,
+                                                        Revision revision) const;
     // About how many keys have the prefix, with those that had it; counted up to `most`.
     std::size_t name_count(std::string_view prefix, std::size_t most) const;
     KeyChanges changes(std::string_view key, Revision before, std::size_t limit) const;
@@ -40,9 +46,9 @@ private:
         Ptr<KeyValue> present{};
     };
     // Names with the prefix after `after`, of keys that are there or of whose past something is
-    // kept: as many as there are, or `limit`.
-    std::vector<Name> names(std::string_view prefix, std::string_view after,
-                            std::size_t limit) const;
+    // kept, or that are in `tagged`: as many as there are, or `limit`.
+    std::vector<Name> names(std::string_view prefix, std::string_view after, std::size_t limit,
+                            std::span<const Tags::Values> tagged = {}) const;
     Name name(std::string_view key) const;
     KeyAt at(const Name& one, Revision revision, FormatLevel level = newest_level) const;
     std::vector<std::string_view> deleted_names(std::string_view prefix, std::string_view after,
@@ -59,6 +65,7 @@ private:
     const Limits& limits_;
     const Keys& keys_;
     History* const& history_;
+    const Tags& tags_;
 };
 
 }  // namespace gavel::statemachine

@@ -19,8 +19,8 @@ namespace gavel::statemachine {
 
 namespace {
 
-constexpr auto table_max = static_cast<std::size_t>(Table::segments);
-static_assert(is_last_enumerator<Table::segments>);
+constexpr auto table_max = static_cast<std::size_t>(Table::staged);
+static_assert(is_last_enumerator<Table::staged>);
 
 // The most significant byte first: bytewise order is numeric order.
 template <std::size_t width>
@@ -143,6 +143,14 @@ RowKey quota_row(std::string_view prefix) {
 RowKey schema_row(std::string_view prefix) {
     return {Table::schemas, std::string("/").append(prefix)};
 }
+
+RowKey tag_row(Revision id) { return {Table::tags, big_endian<8>(id)}; }
+
+RowKey tagged_row(Revision tag, std::string_view key) {
+    return {Table::tagged, big_endian<8>(tag).append(key)};
+}
+
+RowKey staged_row(Revision id) { return {Table::staged, big_endian<8>(id)}; }
 
 RowKey switch_row() { return {Table::access, "s"}; }
 

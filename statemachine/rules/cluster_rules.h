@@ -75,9 +75,10 @@ struct Rules<ChangeAccess> : UsesNoSession, AcquiresNoLock {
         return tables.enforcer.change(step, command);
     }
     static void permissions(const PermissionSink& need, const ChangeAccess& command) {
-        // The JWT or the rotated token is the caller's authority for these two.
+        // The JWT or the caller's own credential is the authority for these.
         if (std::holds_alternative<SignIn>(command.change) ||
-            std::holds_alternative<RotateToken>(command.change)) {
+            std::holds_alternative<RotateToken>(command.change) ||
+            std::holds_alternative<RemoveOwnToken>(command.change)) {
             return;
         }
         const auto* token = std::get_if<AddToken>(&command.change);
@@ -93,8 +94,12 @@ struct Rules<ChangeAccess> : UsesNoSession, AcquiresNoLock {
                 .doubles_allowance = true};
     }
     static std::uint64_t cost(const CostBasis& basis, const ChangeAccess& command) {
-        if (std::holds_alternative<SignIn>(command.change)) return 0;
-        if (std::holds_alternative<RotateToken>(command.change)) return token_change_cost(basis);
+        if (const auto* sign_in = std::get_if<SignIn>(&command.change))
+            return sign_in->grants.empty() ? 0 : token_change_cost(basis);
+        if (std::holds_alternative<RotateToken>(command.change) ||
+            std::holds_alternative<RemoveOwnToken>(command.change)) {
+            return token_change_cost(basis);
+        }
         const auto* set = std::get_if<SetIssuer>(&command.change);
         return name_cost / 4 * access_entry_count(basis) +
                (set != nullptr ? set->issuer.keys.size() : 0);

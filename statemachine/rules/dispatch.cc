@@ -7,6 +7,7 @@
 #include "statemachine/rules/key_rules.h"
 #include "statemachine/rules/lock_rules.h"
 #include "statemachine/rules/rules.h"
+#include "statemachine/rules/tree_rules.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -197,6 +197,9 @@ struct Rules<ErasePast> : NeedsOnly<Permission::Kind::operators>,
                           IsCheap {
     static Outcome apply(Tables& tables, Step& step, const ErasePast& command) {
         const std::string& key = command.key;
+        const Revision current = tables.timeline.last_change(key, false);
+        if (const Tag* tag = tables.tags.keeping_old_value(key, current))
+            return TagRefused{TagRefused::Reason::keeps_value, tag->name, tag->prefix};
         const std::optional<std::size_t> erased = tables.history->erase(step, key);
         tables.pins.drop_covering(key);
         if (!erased && !tables.keys.find(key) && step.level >= one_holder_level)
@@ -210,7 +213,7 @@ template <>
 struct Rules<SetQuota> : UsesNoSession, AcquiresNoLock, IsCheap {
     static Outcome apply(Tables& tables, Step& step, const SetQuota& command) {
         if (step.spares_room && command.bounds.any()) return StorageFull{};
-        return tables.quotas.set(step, command, tables.keys.use_of(command.prefix));
+        return tables.quotas.set(step, command, tables.quota_use(command.prefix));
     }
     static void permissions(const PermissionSink& need, const SetQuota& command) {
         need.key(verb::quota, command.prefix, Permission::Kind::prefix);
