@@ -163,14 +163,23 @@ private:
             fail(name, "symbolic links form a cycle; remove one, or skip it with --exclude");
         ancestors_.push_back(path);
         const std::vector<std::string> entries = entries_of(name, path);
-        // A Kubernetes volume keeps its files in hidden folders, and links to them through ..data.
-        std::error_code error;
-        const bool is_volume = std::ranges::binary_search(entries, "..data") &&
-                               std::filesystem::is_symlink(path + "/..data", error);
         const std::string names_begin = name.empty() ? "" : name + '/';
         const std::string paths_begin = path.ends_with('/') ? path : path + '/';
+        const auto has_link = [&](const std::string& entry) {
+            std::error_code error;
+            return std::ranges::binary_search(entries, entry) &&
+                   std::filesystem::is_symlink(paths_begin + entry, error);
+        };
+        // `gavel export --watch` keeps its generations in .gavel, and links to the current one.
+        const bool is_export = std::ranges::binary_search(entries, ".gavel") && has_link("current");
+        // A Kubernetes volume keeps its files in hidden folders, and links to them through ..data.
+        const bool is_volume = has_link("..data");
         for (const std::string& entry : entries) {
-            if (!is_volume || !entry.starts_with(".."))
+            if (is_export && entry == "current")
+                visit_folder(name, follow(names_begin + entry, paths_begin + entry));
+            else if (is_export && entry != ".gavel")
+                folder_.skipped.push_back(names_begin + entry);
+            else if (!is_export && !(is_volume && entry.starts_with("..")))
                 visit(names_begin + entry, paths_begin + entry);
         }
         ancestors_.pop_back();

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from support.access import AccessCluster, next_event
+from support.asking import await_that
 from support.run import Run
 
 Files = dict[str, bytes]
@@ -271,6 +272,21 @@ def test_a_kubernetes_volume_gives_each_key_once(site: Site) -> None:
         (site.folder / name).symlink_to(f'..data/{name}')
     site.apply()
     assert site.stored() == files
+
+
+def test_the_folder_of_a_watching_export_gives_its_current_files(site: Site, other: Site) -> None:
+    site.deploy({'a': b'1', 'sub/b': b'2'})
+    with subprocess.Popen(['gavel', 'export', site.prefix, other.folder, '--watch'],
+                          env=site.cluster.environment()) as export:
+        try:
+            await_that('it has exported', (other.folder / 'current/a').exists)
+            site.deploy({'new': b'3'})
+            await_that('it has switched', (other.folder / 'current/new').exists)
+        finally:
+            export.terminate()
+    other.apply()
+    assert other.stored() == site.stored()
+    assert site.diff(other.folder / 'current') == {}
 
 
 def test_schemas_and_quotas_refuse_the_whole_deployment(site: Site) -> None:
