@@ -383,6 +383,8 @@ void FaultTrials::run_removal_trial() {
     start_probes(false);
     require_service(all_but(removed), "writes hardly stop while voters leave");
     run_for(200 * millisecond);
+    // A leadership transfer may have been in flight when the trial began.
+    const bool still_leads = leadership() == before;
     statemachine::ChangeMembers change{
         .based_on = world_.observer().machine().globals().epochs.back().number};
     for (const MemberId id : removed) {
@@ -390,7 +392,7 @@ void FaultTrials::run_removal_trial() {
     }
     world_.propose(*world_.find(*all_but(removed).begin()), change);
     run_for(election_timeouts(8) + 2 * second);
-    if (stays) {
+    if (stays && still_leads) {
         expect(leadership() == before, "no voter that was removed deposes a leader that stays");
         world_.counters().count("leader stayed while voters were removed");
     }
