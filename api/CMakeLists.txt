@@ -1,5 +1,5 @@
 gavel_module(api gavel-base gavel-doctor gavel-core gavel-net gavel-tls)
-gavel_module_private(api nlohmann_json::nlohmann_json)
+gavel_module_private(api nlohmann_json::nlohmann_json gavel-toml PkgConfig::YAML)
 
 # docs/openapi.yaml is the contract; the daemon serves it as YAML and as JSON.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/json/json.h"
+#include "api/json/value_validation.h"
 #include "statemachine/rows/row_measure.h"
 
 namespace gavel::api {
@@ -26,11 +26,7 @@ Ptr<Schema> SchemaBook::governing(const core::Gateway::Schemas& schemas, std::st
 std::vector<JsonSchema::Reason> SchemaBook::judge(const JsonSchema& schema,
                                                   std::string_view content_type,
                                                   std::string_view value, Effort& effort) {
-    if (!is_json_type(content_type)) {
-        return {
-            {"", "has the content type '" + std::string(content_type) + "', which is not JSON"}};
-    }
-    return schema.judge(value, effort);
+    return validate_typed_value(schema, content_type, value, effort);
 }
 
 SchemaBook::Verdict SchemaBook::judge(const core::Gateway::Schemas& schemas, std::string_view key,
@@ -40,7 +36,9 @@ SchemaBook::Verdict SchemaBook::judge(const core::Gateway::Schemas& schemas, std
     if (verdict.schema == nullptr) return verdict;
     auto ready = find(*verdict.schema);
     if (ready == nullptr) {
-        ready = std::make_shared<Read>(JsonSchema::compile(verdict.schema->text));
+        using enum JsonSchema::Dialect;
+        ready = std::make_shared<Read>(JsonSchema::compile(
+            verdict.schema->text, verdict.schema->is_extended ? extended : basic));
         // About what it takes. A short pattern may have many steps.
         verdict.reading =
             20 * verdict.schema->text.size() + (ready->schema ? ready->schema->bytes() : 0);

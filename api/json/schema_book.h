@@ -33,7 +33,7 @@ public:
     // That of the longest prefix.
     static statemachine::Ptr<statemachine::Schema> governing(const core::Gateway::Schemas& schemas,
                                                              std::string_view key);
-    // What is not said to be JSON fits no schema.
+    // A value whose type is not JSON, YAML or TOML is invalid.
     static std::vector<JsonSchema::Reason> judge(const JsonSchema& schema,
                                                  std::string_view content_type,
                                                  std::string_view value, Effort& effort);

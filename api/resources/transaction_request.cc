@@ -11,6 +11,7 @@
 #include "api/request_input.h"
 #include "base/base64.h"
 #include "base/exhaustive.h"
+#include "base/value_syntax.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -61,7 +62,7 @@ std::optional<Unfit> check_encoding(std::string_view encoding) {
 
 // The fields value, encoding and content_type: as in lists, where JSON stands as JSON, other UTF-8
 // as a text and the rest in base64.
-FieldFault read_value(const JsonField& value, const JsonFields& siblings, bool has_schema,
+FieldFault read_value(const JsonField& value, const JsonFields& siblings, bool expects_json,
                       Value& read) {
     std::string encoding;
     const BodyField rows[] = {
@@ -82,7 +83,7 @@ FieldFault read_value(const JsonField& value, const JsonFields& siblings, bool h
         if (read.content_type.empty()) read.content_type = "application/octet-stream";
         read.bytes = Bytes(*std::move(bytes));
     } else if (says_json ||
-               (read.content_type.empty() && (has_schema || value.kind != Kind::text))) {
+               (read.content_type.empty() && (expects_json || value.kind != Kind::text))) {
         if (read.content_type.empty()) read.content_type = "application/json";
         read.is_json_text = true;
         read.bytes = Bytes(value.raw);
@@ -159,8 +160,9 @@ private:
 
     as::Custom value_into(Value& target, const std::string& key, const JsonFields& fields) const {
         return [this, &target, &key, &fields](const JsonField& value) {
-            return read_value(value, fields, SchemaBook::governing(schemas_, key) != nullptr,
-                              target);
+            const bool expects_json = SchemaBook::governing(schemas_, key) != nullptr &&
+                                      !is_yaml_or_toml(syntax_of_name(key));
+            return read_value(value, fields, expects_json, target);
         };
     }
 

@@ -13,6 +13,7 @@
 #include "api/json/schema_book.h"
 #include "api/resources/resources.h"
 #include "base/utf8.h"
+#include "base/value_syntax.h"
 #include "statemachine/keys/content_types.h"
 #include "statemachine/keys/schemas.h"
 
@@ -30,6 +31,7 @@ struct StoredValue {
     statemachine::Revision* schema{};
     statemachine::ValueForm form{};
     std::string* default_type{};  // This is the put's `content_type`.
+    std::string present_type{};   // It is empty until the key has been read.
 };
 
 std::size_t count_puts(const statemachine::Command& command) {
@@ -69,6 +71,7 @@ public:
 
     void validate_command(statemachine::Command& command, ValidationAttempt attempt) {
         rollback_ = std::get_if<statemachine::RollBack>(&command);
+        is_tree_ = rollback_ != nullptr || std::holds_alternative<statemachine::ApplyTree>(command);
         if (rollback_ != nullptr) return read_rollback_plan();
         statemachine::for_each_put(command, [this](auto& put) {
             values_.push_back({put.key, put.content_type, put.value.view(), &put.schema, put.form,
@@ -105,39 +108,61 @@ private:
                                         std::uint64_t) { self->validate_plan(plan); });
     }
 
-    // The state machine also rejects a value that is invalid for the type that its key keeps.
-    void check_present_types() {
-        struct Mismatch {
-            const StoredValue* stored{};
-            std::string type{};
-        };
+    // Returns the content type of each key whose new value has no stated type, and otherwise "".
+    std::vector<std::string> present_types(const statemachine::Machine& state) const {
+        std::vector<std::string> types;
+        for (const StoredValue& stored : values_) {
+            const auto old = stored.form == ValueForm::stated ? nullptr : state.key(stored.key);
+            types.emplace_back(old == nullptr ? "" : old->content_type.view());
+        }
+        return types;
+    }
+
+    void read_present_types(bool stale, std::function<void()> then) {
         query(
-            call_, {.stale = true, .timeout = call_->services.options.request_timeout},
+            call_, {.stale = stale, .timeout = call_->services.options.request_timeout},
             [self = shared_from_this()](const statemachine::Machine& state) {
-                for (const StoredValue& stored : self->values_) {
-                    const auto old = state.key(stored.key);
-                    if (!self->call_->speaks_consul &&
-                        !statemachine::stored_type(old.get(), {.form = stored.form}))
-                        return Mismatch{&stored, std::string(old->content_type)};
-                }
-                return Mismatch{};
+                return self->present_types(state);
             },
-            [self = shared_from_this()](const CallPtr&, const Mismatch& found, std::uint64_t) {
-                if (found.stored == nullptr) return self->enqueue(self->estimate_cost());
-                self->done_(invalid_for_type(found.stored->key, found.type, found.stored->value));
+            [self = shared_from_this(), then = std::move(then)](
+                const CallPtr&, const std::vector<std::string>& types, std::uint64_t) {
+                for (std::size_t at = 0; at < types.size(); ++at)
+                    self->values_[at].present_type = types[at];
+                then();
             });
     }
 
-    // Under a schema, a value without a stated type is JSON.
+    // The state machine also rejects a value that is invalid for the type that its key keeps.
+    void check_present_types() {
+        read_present_types(true, [this] {
+            for (const StoredValue& stored : values_) {
+                if (!call_->speaks_consul && stored.form != ValueForm::stated &&
+                    stored.form < statemachine::form_required_by(stored.present_type))
+                    return done_(invalid_for_type(stored.key, stored.present_type, stored.value));
+            }
+            enqueue(estimate_cost());
+        });
+    }
+
+    // Under a schema, a value without a stated type has the syntax of its key's present type, of
+    // its detected type or its key's name if they say YAML or TOML, or else JSON. The put's type
+    // records the choice, so that the state machine can refuse one made without the present type.
     std::string_view type_to_validate(StoredValue& stored) const {
-        using statemachine::ValueForm;
-        if (stored.form == ValueForm::stated || is_json_type(stored.content_type) ||
+        if (stored.form == ValueForm::stated ||
             SchemaBook::governing(schemas_, stored.key) == nullptr) {
             return stored.content_type;
         }
-        constexpr std::string_view json = "application/json";
-        if (stored.form == ValueForm::json) stored.content_type = *stored.default_type = json;
-        return json;
+        const ValueSyntax detected = syntax_of_type(stored.content_type);
+        ValueSyntax syntax = syntax_of_type(stored.present_type);
+        if (syntax == ValueSyntax::none) {
+            syntax = is_yaml_or_toml(detected) ? detected : syntax_of_name(stored.key);
+            if (syntax == ValueSyntax::none) syntax = ValueSyntax::json;
+        }
+        // What is not JSON must never get that type, and fails the validation.
+        if (syntax == ValueSyntax::json && stored.form != ValueForm::json)
+            return type_of_syntax(syntax);
+        if (syntax != detected) stored.content_type = *stored.default_type = type_of_syntax(syntax);
+        return stored.content_type;
     }
 
     // Returns the cost in bytes, or 0 if no schema applies to any value. A unit of effort takes
@@ -147,7 +172,9 @@ private:
         std::size_t cost = 0;
         for (const StoredValue& stored : values_) {
             if (const auto schema = SchemaBook::governing(schemas, stored.key)) {
-                cost += schema->text.size() + stored.value.size() +
+                // A large schema is compiled once, not for every value.
+                constexpr std::size_t schema_cost_max = 64 << 10;
+                cost += std::min(schema->text.size(), schema_cost_max) + stored.value.size() +
                         call_->services.schemas.last_effort(*schema);
             }
         }
@@ -164,7 +191,7 @@ private:
 
     void validate_all() {
         schemas_ = call_->services.gateway.schemas();
-        effort_.left = plan_ ? 10 * Effort::most : Effort::most;
+        effort_.left = is_tree_ ? 10 * Effort::most : Effort::most;
         next_ = 0;
         validate_slice();
     }
@@ -180,8 +207,8 @@ private:
             if (stored.schema != nullptr) *stored.schema = verdict.revision();
             const std::uint64_t spent = allowed - effort.left;
             effort_.spend(spent);
-            // A rollback can have very many values, so even those without a schema have a cost.
-            slice.spend(spent + verdict.reading + (plan_ ? 100U : 0U));
+            // A tree can have very many values, so even those without a schema have a cost.
+            slice.spend(spent + verdict.reading + (is_tree_ ? 100U : 0U));
         }
         if (next_ == values_.size()) return on_valid();
         if (is_late()) {
@@ -207,13 +234,10 @@ private:
     // This member may lag, so a violation is final only after a linearizable read.
     void on_invalid(std::string_view key, const SchemaBook::Verdict& verdict) {
         if (is_final_) return done_(schema_violation(*call_, key, verdict));
-        query(
-            call_, {.timeout = call_->services.options.request_timeout},
-            [](const statemachine::Machine&) { return true; },
-            [self = shared_from_this()](const CallPtr&, bool, std::uint64_t) {
-                self->is_final_ = true;
-                self->enqueue(self->estimate_cost());
-            });
+        read_present_types(false, [this] {
+            is_final_ = true;
+            enqueue(estimate_cost());
+        });
     }
 
     bool is_late() const { return std::chrono::steady_clock::now() >= deadline_; }
@@ -227,6 +251,7 @@ private:
     core::Gateway::Schemas schemas_{};
     Effort effort_{};  // All values share this budget.
     std::size_t next_ = 0;
+    bool is_tree_ = false;   // The command is a rollback or an apply.
     bool is_final_ = false;  // The state has been read, so a violation needs no second pass.
 };
 

@@ -10,6 +10,7 @@
 
 #include "base/hex.h"
 #include "base/utf8.h"
+#include "base/value_syntax.h"
 #include "cli/arguments/author.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
@@ -71,8 +72,7 @@ public:
             throw CommandFailure("cannot create " + folder.path().string() + ": " +
                                  ::strerror(errno));
         // The name is ours, never the key: keys are anybody's bytes.
-        const std::string file =
-            folder.path() / (is_json_type(content_type()) ? "value.json" : "value.txt");
+        const std::string file = folder.path() / file_name();
         write_private_file(file, original_.value);
         std::optional<std::string> edited;
         try {
@@ -91,6 +91,15 @@ private:
     std::string target() const { return key_target(options_.key); }
     const std::string& content_type() const {
         return options_.content_type.empty() ? original_.content_type : options_.content_type;
+    }
+
+    // The extension lets the editor choose its mode.
+    const char* file_name() const {
+        const auto syntax =
+            content_type().empty() ? syntax_of_name(options_.key) : syntax_of_type(content_type());
+        if (syntax == ValueSyntax::yaml) return "value.yaml";
+        if (syntax == ValueSyntax::toml) return "value.toml";
+        return syntax == ValueSyntax::json ? "value.json" : "value.txt";
     }
 
     void fetch() {

@@ -123,7 +123,8 @@ private:
         PutOperation write{operation.key,    operation.value, operation.content_type, 0,
                            operation.schema, operation.form};
         // Consul's clients cannot state a type, and expect any value to be accepted.
-        if (!stored_type(key.get(), write)) write.form = ValueForm::stated;
+        if (key && write.form < form_required_by(key->content_type.view()))
+            write.form = ValueForm::stated;
         return add_result(draft_.put(write, marks));
     }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/value_syntax.h"
+
 namespace gavel::statemachine {
 namespace {
 
@@ -33,8 +35,13 @@ std::optional<std::string_view> stored_type(const KeyValue* old, const PutOperat
     if (old == nullptr || put.form == ValueForm::stated) return put.content_type;
     const ValueForm required = form_required_by(old->content_type.view());
     if (put.form < required) return std::nullopt;
-    // A key may be older than its schema, which accepts only JSON types.
-    if (put.schema != 0 && required != ValueForm::json) return put.content_type;
+    if (put.schema == 0) return old->content_type.view();
+    const ValueSyntax present = syntax_of_type(old->content_type.view());
+    // A key may be older than its schema, and have a type that no schema accepts.
+    if (present == ValueSyntax::none) return put.content_type;
+    // The put's type says in which syntax the value was validated. JSON is the default.
+    const ValueSyntax named = syntax_of_type(put.content_type);
+    if (present != (is_yaml_or_toml(named) ? named : ValueSyntax::json)) return std::nullopt;
     return old->content_type.view();
 }
 

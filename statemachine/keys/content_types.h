@@ -14,7 +14,8 @@ namespace gavel::statemachine {
 ValueForm form_required_by(std::string_view content_type);
 
 // Returns the content type that `put` stores over `old`, which may be null. A value without a
-// stated type keeps the key's type, and the result is empty if it is invalid for that type.
+// stated type keeps the key's type, and the result is empty if it is invalid for that type, or if
+// a schema validated it in another syntax.
 std::optional<std::string_view> stored_type(const KeyValue* old, const PutOperation& put);
 
 // Calls `visit` with each put of a Command in order, including both branches of a transaction.
@@ -24,6 +25,9 @@ void for_each_put(auto& command, const auto& visit) {
         for (auto& operation : consul->operations) {
             if (operation.puts()) visit(operation);
         }
+    }
+    if (auto* tree = std::get_if<ApplyTree>(&command)) {
+        for (auto& put : tree->puts) visit(put);
     }
     if (auto* transact = std::get_if<Transact>(&command)) {
         for (auto* branch : {&transact->then, &transact->otherwise}) {

@@ -16,11 +16,11 @@ namespace {
 Target chosen;
 
 std::vector<Target> all_targets() {
-    return {api_target(),     backup_target(), cli_http_target(),     consul_target(),
-            entries_target(), frames_target(), http_request_target(), journal_target(),
-            json_target(),    jwt_target(),    messages_target(),     pattern_target(),
-            records_target(), rows_target(),   schema_target(),       sse_target(),
-            words_target()};
+    return {api_target(),       backup_target(),  cli_http_target(), consul_target(),
+            documents_target(), entries_target(), frames_target(),   http_request_target(),
+            journal_target(),   json_target(),    jwt_target(),      messages_target(),
+            pattern_target(),   records_target(), rows_target(),     schema_target(),
+            sse_target(),       words_target()};
 }
 
 void write_each(const Inputs& inputs, const std::filesystem::path& folder) {

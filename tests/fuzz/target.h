@@ -21,6 +21,7 @@ Target api_target();
 Target backup_target();
 Target cli_http_target();
 Target consul_target();
+Target documents_target();
 Target entries_target();
 Target frames_target();
 Target http_request_target();

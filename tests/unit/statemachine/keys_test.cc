@@ -44,6 +44,26 @@ TEST(Key, KeepsItsTypeUnlessAPutStatesOneAndRejectsAValueThatIsInvalidForIt) {
     EXPECT_EQ(type_after("image/png", ValueForm::bytes), "rejected");
 }
 
+TEST(Key, RejectsAValueWithoutATypeThatItsSchemaValidatedInAnotherSyntax) {
+    Driver driver;
+    driver.outcome(SetSchema{.prefix = "k", .text = "{}"});
+    const Revision schema = driver.machine().revision();
+    const auto type_after = [&](const std::string& type, ValueForm form) -> std::string {
+        const Outcome outcome = driver.outcome(
+            PutKey{.key = "k", .content_type = type, .schema = schema, .form = form});
+        if (std::holds_alternative<SchemaChanged>(outcome)) return "rejected";
+        return std::string(driver.machine().key("k")->content_type);
+    };
+
+    EXPECT_EQ(type_after("text/plain", ValueForm::stated), "text/plain");
+    EXPECT_EQ(type_after("text/x-yaml", ValueForm::text), "text/x-yaml");
+    EXPECT_EQ(type_after("application/yaml", ValueForm::text), "text/x-yaml");
+    EXPECT_EQ(type_after("application/json", ValueForm::json), "rejected");
+    EXPECT_EQ(type_after("application/toml", ValueForm::text), "rejected");
+    EXPECT_EQ(type_after("application/json", ValueForm::stated), "application/json");
+    EXPECT_EQ(type_after("application/yaml", ValueForm::json), "rejected");
+}
+
 TEST(Key, KeepsWhenItWasCreatedAndCountsItsVersions) {
     Driver driver;
     driver.put("a", "1");
