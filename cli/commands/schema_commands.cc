@@ -3,8 +3,10 @@
 
 #include "base/hex.h"
 #include "cli/commands.h"
+#include "cli/common/json.h"
+#include "cli/common/text.h"
 #include "cli/exit_code.h"
-#include "cli/files/files.h"
+#include "cli/files/schema_bundle.h"
 #include "cli/output/render.h"
 #include "cli/runner.h"
 
@@ -35,11 +37,19 @@ void get_schema(const Context& context, const std::string& prefix) {
     print_bytes(context, require(context.client().call(call)).body);
 }
 
+void warn_of_unenforced(const Context& context, const nlohmann::json& response) {
+    if (context.prints_json()) return;
+    for (const std::string& part : texts_in(response, "not_enforced"))
+        context.say("not enforced: " + printable(part), Tone::warning);
+}
+
 void set_schema(const Context& context, const SchemaOptions& options) {
     const Call call =
         write_call("PUT", schema_target(options.prefix) + (options.force ? "?force=true" : ""),
-                   read_saved_json(options.file), "application/schema+json");
-    print_change(context, request(context, call), "set the schema of " + options.prefix);
+                   read_bundled_schema(options.file), "application/schema+json");
+    const auto response = request(context, call);
+    print_change(context, response, "set the schema of " + options.prefix);
+    warn_of_unenforced(context, response);
 }
 
 void remove_schema(const Context& context, const std::string& prefix) {
@@ -63,7 +73,7 @@ nlohmann::json reasons_of(const nlohmann::json& answer) {
 int check_schema(const Context& context, const SchemaOptions& options) {
     const Call read{.target = schema_target(options.prefix)};
     const std::string schema = options.file.empty() ? require(context.client().call(read)).body
-                                                    : read_saved_json(options.file);
+                                                    : read_bundled_schema(options.file);
     const auto answer = request(context, {.method = "PUT",
                                           .target = schema_target(options.prefix) + "?check=true",
                                           .body = schema,
@@ -84,6 +94,7 @@ int check_schema(const Context& context, const SchemaOptions& options) {
                    {column("KEY", "key"), column("AT", "pointer"), column("REASON", "reason")},
                    "key");
     }
+    warn_of_unenforced(context, answer);
     const bool is_complete = answer.value("complete", true);
     if (!is_complete) context.say("the check is incomplete: not all keys were checked");
     if (context.format == Format::table && reasons.empty()) {
@@ -108,7 +119,9 @@ void add_schema_commands(Command& app) {
     auto& get = group.add_command("get", "Print a schema");
     add_schema_prefix(get, get.runs(get_schema));
 
-    auto& set = group.add_command("set", "Set a schema");
+    auto& set = group.add_command(
+        "set", "Set a schema",
+        {.footer = "Local files that the schema refers to are embedded. Nothing is fetched."});
     auto& setting = set.runs(set_schema);
     add_schema_prefix(set, setting.prefix);
     set.add_argument("FILE", setting.file, "JSON Schema file, or '-' for standard input");
