@@ -238,9 +238,10 @@ std::optional<BackupWriter::Piece> BackupWriter::next() {
 
 Result<Backup, ConfigError> read_backup(const std::filesystem::path& file) {
     const auto trouble = [&file](const std::string& what) {
-        return ConfigError{file.string() + ": " + what};
+        return ConfigError{(file == "-" ? "standard input" : file.string()) + ": " + what};
     };
-    const int descriptor = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+    const int descriptor = file == "-" ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                                       : ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
     if (descriptor < 0) return trouble(std::strerror(errno));
     FrameReader frames;
     Loader loader;

@@ -11,11 +11,13 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "base/text_format.h"
 #include "core/history_id.h"
 #include "core/membership/address_book.h"
 #include "core/membership/roster.h"
 #include "daemon/logging/complaint.h"
 #include "daemon/node/clock.h"
+#include "daemon/recover/extract.h"
 #include "daemon/recover/reachability.h"
 #include "daemon/recover/recover_report.h"
 #include "daemon/recover/recovery.h"
@@ -238,10 +240,32 @@ int look_and_make(const RecoverOptions& options) {
     return refusal ? refuse_recovery(*refusal) : printed;
 }
 
+int print_extracted(std::string_view bytes) {
+    const bool is_written = std::fwrite(bytes.data(), 1, bytes.size(), stdout) == bytes.size();
+    return is_written && std::fflush(stdout) == 0
+               ? 0
+               : refuse_recovery("cannot write to standard output");
+}
+
+int get_from_backup(const statemachine::Machine& state, const std::string& key) {
+    const auto found = extract_key(state, key);
+    return found ? print_extracted((*found)->value.view()) : refuse_recovery(found.error().what);
+}
+
+int export_from_backup(const statemachine::Machine& state, const RecoverOptions::Export& tree) {
+    const auto count = extract_tree(state, tree.prefix, tree.folder);
+    if (!count) return refuse_recovery(count.error().what);
+    return print_extracted("exported " + count_text(*count, "key") + " at revision " +
+                           std::to_string(state.revision()) + " to " +
+                           one_line(tree.folder.string()) + '\n');
+}
+
 // Everything is lost but a copy of the state.
 int restore(const RecoverOptions& options) {
     const auto backup = read_backup(*options.backup);
     if (!backup) return refuse_recovery(backup.error().what);
+    if (options.get) return get_from_backup(backup->state, *options.get);
+    if (options.exported) return export_from_backup(backup->state, *options.exported);
     const auto& globals = backup->state.globals();
     const auto base =
         first_revision_beyond({globals.revision(), globals.time, options.above}, wall_now());

@@ -23,6 +23,13 @@ struct RecoverOptions {
     std::vector<std::filesystem::path> data_dirs{};
     std::optional<std::filesystem::path> backup{};  // Instead of directories.
     bool json = false;
+    // These read from the backup, instead of reporting on it.
+    struct Export {
+        std::string prefix{};
+        std::filesystem::path folder{};
+    };
+    std::optional<std::string> get{};
+    std::optional<Export> exported{};
     std::optional<std::filesystem::path> make_cluster{};  // Where; none: only look.
     std::optional<Address> peer_address{};
     std::optional<std::string> name{};         // None: that of the best survivor.

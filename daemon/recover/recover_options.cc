@@ -15,6 +15,8 @@ namespace {
 struct Texts {
     std::vector<std::string> data_dirs{};
     std::string backup{};
+    std::string get{};
+    std::vector<std::string> exported{};
     std::string output = "text";
     std::string make_cluster{};
     std::string peer_address{};
@@ -35,6 +37,21 @@ bool lies_within(const std::filesystem::path& inner, const std::filesystem::path
         if (std::filesystem::equivalent(above, persistence::plain(outer), ignored)) return true;
     }
     return false;
+}
+
+std::optional<ConfigError> check_extraction(const RecoverOptions& options) {
+    if (!options.get && !options.exported) return std::nullopt;
+    if (!options.backup) return ConfigError{"--get and --export require --backup"};
+    if ((options.get && options.exported) || options.make_cluster || options.json)
+        return ConfigError{"specify only one of --get, --export, --make-cluster and -o json"};
+    if (!options.exported) return std::nullopt;
+    const auto& [prefix, folder] = *options.exported;
+    if (!prefix.ends_with('/')) {
+        return ConfigError{"--export: the prefix '" + prefix +
+                           "' must end in '/'; to read one key, use --get"};
+    }
+    if (folder.empty()) return ConfigError{"a directory path is empty"};
+    return std::nullopt;
 }
 
 std::optional<ConfigError> check(const RecoverOptions& options) {
@@ -78,7 +95,7 @@ std::optional<ConfigError> check(const RecoverOptions& options) {
     }
     if (options.access && !options.make_cluster)
         return ConfigError{"--access requires --make-cluster"};
-    return std::nullopt;
+    return check_extraction(options);
 }
 
 HelpGroup help_group(const CLI::App& app, std::string title,
@@ -96,11 +113,12 @@ HelpGroup help_group(const CLI::App& app, std::string title,
 
 std::string recover_help(const CLI::App& app) {
     return R"(gaveld recover creates a new cluster from a backup, or from the surviving data directories after a
-permanent loss of quorum.
+permanent loss of quorum. It can also read keys from a backup while the cluster keeps running.
 
 Usage:
   gaveld recover --data-dir DIR [--data-dir DIR ...] [OPTIONS]
   gaveld recover --backup FILE [OPTIONS]
+  gaveld recover --backup FILE (--get KEY | --export PREFIX/ DIR)
 
 Without --make-cluster, it only reports what would be kept and what would be lost. It never modifies
 its input. Stop all old members first. Options are read only from the command line.
@@ -108,6 +126,7 @@ See docs/backup.md and docs/recovery.md for the procedures.
 )" +
            render_help(
                {help_group(app, "Input", {"--data-dir", "--backup", "--fill-gaps", "--skip-slots"}),
+                help_group(app, "Reading a backup", {"--get", "--export"}),
                 help_group(app, "New cluster",
                            {"--make-cluster", "--peer-address", "--accept-loss", "--access",
                             "--name", "--above", "--lock-pause", "--force"}),
@@ -120,6 +139,9 @@ Examples:
   # Restore it, with its identities, access tokens and policies.
   gaveld recover --backup gavel.backup --make-cluster restored \
       --peer-address 10.0.0.1:7500 --accept-loss CLUSTER --access keep
+
+  # Read a tree from an encrypted backup.
+  age -d -i key.txt gavel.backup | gaveld recover --backup - --export prod/ prod
 
   # Inspect the data directories of two surviving members.
   gaveld recover --data-dir n1 --data-dir n2
@@ -145,9 +167,17 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
         ->type_name("DIR")
         ->allow_extra_args(false);
     app.add_option("--backup", texts.backup,
-                   "File created by gavel backup. Use it instead of --data-dir when no data "
-                   "directory survives.")
+                   "File created by gavel backup, or - for standard input. Use it instead of "
+                   "--data-dir when no data directory survives.")
         ->type_name("FILE");
+    app.add_option("--get", texts.get, "Write the value of this key to standard output.")
+        ->type_name("KEY");
+    app.add_option("--export", texts.exported,
+                   "Write the keys with this prefix as files into a new or empty directory, from "
+                   "which gavel apply restores them.")
+        ->type_name("PREFIX/ DIR")
+        ->expected(2)
+        ->allow_extra_args(false);
     app.add_option("-o,--output", texts.output,
                    "Format of the report: text or json. Default: text.")
         ->type_name("FORMAT");
@@ -224,6 +254,8 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
     options.json = texts.output == "json";
     options.data_dirs.assign(texts.data_dirs.begin(), texts.data_dirs.end());
     if (app.count("--backup") > 0) options.backup = texts.backup;
+    if (app.count("--get") > 0) options.get = texts.get;
+    if (app.count("--export") > 0) options.exported = {texts.exported[0], texts.exported[1]};
     if (app.count("--make-cluster") > 0) options.make_cluster = texts.make_cluster;
     if (app.count("--name") > 0) options.name = texts.name;
     if (app.count("--accept-loss") > 0) options.accept_loss = texts.accept_loss;
