@@ -13,6 +13,7 @@
 #include "cli/client/client.h"
 #include "cli/commands.h"
 #include "cli/commands/backup_directory.h"
+#include "cli/commands/backup_filter.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/files/atomic_file.h"
@@ -30,6 +31,7 @@ constexpr milliseconds silence_limit{30'000};
 
 struct BackupOptions {
     std::string file{};
+    std::string filter{};
     bool stale = false;
     bool replaces = false;
     bool only_confirms = false;
@@ -52,6 +54,9 @@ public:
     void run() {
         if (!to_output()) {
             file_.emplace(options_.file);
+            if (!options_.filter.empty()) filter_.emplace(options_.filter);
+        } else if (!options_.filter.empty()) {
+            throw UsageError{"--filter requires a file or a directory; after '-', use a pipe"};
         } else if (context_.out_is_terminal) {
             throw UsageError{
                 "cannot write a backup to a terminal; name a file or redirect standard output"};
@@ -83,6 +88,7 @@ public:
             }
             if (answer) client_->use_next_endpoint();
             if (file_) file_->clear();
+            if (filter_) filter_->clear();
             scanner_ = {};
             bytes_ = 0;
         }
@@ -114,6 +120,7 @@ private:
         if (!scanner_.feed(piece))
             throw CommandFailure("the backup is invalid: " + scanner_.frames().complaint());
         bytes_ += piece.size();
+        if (filter_) return filter_->write(piece);
         if (file_) return file_->write(piece);
         if (!context_.out.write(piece.data(), static_cast<std::streamsize>(piece.size())))
             throw CommandFailure("cannot write to standard output");
@@ -126,6 +133,7 @@ private:
         const std::string kept = file.string() + ".revision-" + std::to_string(old.revision);
         if (!error) std::filesystem::rename(file, kept, error);
         if (error) throw CommandFailure("cannot keep " + options_.file + ": " + error.message());
+        std::filesystem::rename(summary_file_of(file), summary_file_of(kept), error);
         context_.say("kept the previous backup as " + kept + ": it has " +
                      count_text(old.keys, "key") + ", and the new one only " +
                      std::to_string(summary().keys));
@@ -133,6 +141,7 @@ private:
 
     // Gives the new file its name, unless that would destroy something that it does not replace.
     void store(AtomicFile& file) {
+        if (filter_) filter_->run(file, signals_->mask_before());
         std::error_code absent;
         const bool has_content = std::filesystem::file_size(options_.file, absent) > 0 && !absent;
         if (has_content && !options_.replaces) {
@@ -143,6 +152,7 @@ private:
             if (old->precedes_a_loss(summary().keys)) set_aside(*old);
         }
         file.finish();
+        if (filter_) write_summary_file(options_.file, summary());
         // The backup is good in any case. A member without this route counts the download instead.
         const auto confirmed = client_->attempt(confirmation());
         if (!confirmed && confirmed.error().status != 404)
@@ -175,6 +185,7 @@ private:
     std::optional<SignalQueue> signals_{};
     std::optional<Client> client_{};
     std::optional<AtomicFile> file_{};
+    std::optional<BackupFilter> filter_{};
     BackupScanner scanner_{};
     std::optional<CommandFailure> failure_{};
     std::uint64_t bytes_ = 0;
@@ -242,7 +253,8 @@ void add_backup_command(Command& app) {
         {.group = HelpGroup::data,
          .reach = Reach::given_members,
          .examples = "gavel backup gavel.backup\n"
-                     "gavel backup /var/backups/gavel --keep 24 --every 1h",
+                     "gavel backup /var/backups/gavel --keep 24 --every 1h\n"
+                     "gavel backup /var/backups/gavel --keep 7 --filter 'age -R recipients.txt'",
          .footer = restore_instructions,
          .manual = "Downloads a consistent copy of the whole state from one member. The file gets "
                    "its final name only after its digest has been verified."});
@@ -257,6 +269,10 @@ void add_backup_command(Command& app) {
                       "Keep running and take a backup at this interval; requires --keep",
                       std::chrono::seconds(1))
         ->needs(keep);
+    auto* filter = command.add_name(
+        "--filter", options.filter,
+        "Pass the verified backup through this shell command, such as age, and store its output");
+    filter->type_name("SHELL-COMMAND");
     command.add_flag(
         "--stale", options.stale,
         "Back up one member's local state, which works without a leader but may be out of date");
@@ -268,7 +284,7 @@ void add_backup_command(Command& app) {
         .add_flag("--confirm", options.only_confirms,
                   "Take no backup, but report to monitoring that one from standard output is "
                   "safely stored")
-        ->excludes(file, keep);
+        ->excludes(file, keep, filter);
     command.require_given("FILE",
                           [&options] { return !options.file.empty() || options.only_confirms; });
 }

@@ -5,12 +5,17 @@
 #include <cstring>
 #include <fstream>
 #include <functional>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <protozero/pbf_reader.hpp>
 #include <string>
 
+#include "base/hash.h"
+#include "base/hex.h"
 #include "base/text_format.h"
 #include "cli/command_failure.h"
+#include "cli/common/json.h"
+#include "cli/files/files.h"
 
 namespace gavel::cli {
 namespace {
@@ -69,6 +74,30 @@ std::uint64_t founding_time_in(std::string_view globals) {
     return number_field(globals, founded_at_field);
 }
 
+// The size of the pieces is part of the checksum, so it must not change.
+std::optional<std::string> checksum_of_file(const std::filesystem::path& file) {
+    std::ifstream input(file, std::ios::binary);
+    std::string piece(1U << 20U, '\0');
+    std::uint64_t sum = 0;
+    while (input) {
+        input.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+        sum = hash64({piece.data(), static_cast<std::size_t>(input.gcount())}, sum);
+    }
+    return input.eof() ? std::optional(hex(sum)) : std::nullopt;
+}
+
+// Returns nothing unless the backup has a summary file that matches it.
+std::optional<BackupSummary> read_summary_file(const std::filesystem::path& backup) {
+    std::string line;
+    if (!std::getline(std::ifstream(summary_file_of(backup)), line)) return std::nullopt;
+    const auto saved = parse_json(line);
+    if (checksum_of_file(backup) != string_in(saved, "checksum")) return std::nullopt;
+    return BackupSummary{.cluster_id = string_in(saved, "cluster_id"),
+                         .founded_at = number_in(saved, "bootstrapped_at"),
+                         .revision = number_in(saved, "revision"),
+                         .keys = number_in(saved, "keys")};
+}
+
 using std::chrono::sys_seconds;
 
 constexpr const char* name_format = "gavel-%E4Y%m%dT%H%M%SZ.backup";
@@ -84,7 +113,26 @@ bool BackupScanner::feed(std::string_view piece) {
     });
 }
 
+std::filesystem::path summary_file_of(const std::filesystem::path& backup) {
+    std::error_code error;
+    const auto place = std::filesystem::weakly_canonical(backup, error);
+    return (error ? backup : place).string() + ".summary";
+}
+
+void write_summary_file(const std::filesystem::path& backup, const BackupSummary& summary) {
+    const auto checksum = checksum_of_file(backup);
+    if (!checksum)
+        throw CommandFailure("cannot read " + backup.string() + ": " + std::strerror(errno));
+    const nlohmann::json saved{{"cluster_id", summary.cluster_id},
+                               {"bootstrapped_at", summary.founded_at},
+                               {"revision", summary.revision},
+                               {"keys", summary.keys},
+                               {"checksum", *checksum}};
+    write_private_file(summary_file_of(backup), write_json(saved) + '\n');
+}
+
 Result<BackupSummary, Complaint> summarise_backup(const std::filesystem::path& file) {
+    if (auto summary = read_summary_file(file)) return *std::move(summary);
     std::ifstream input(file, std::ios::binary);
     BackupScanner scanner;
     std::string piece(1U << 20U, '\0');
@@ -148,6 +196,7 @@ std::vector<std::string> BackupDirectory::prune(std::uint64_t keep, const Backup
                 std::error_code error;
                 std::filesystem::remove(file, error);
                 if (error) throw CommandFailure("cannot remove " + file + ": " + error.message());
+                std::filesystem::remove(summary_file_of(file), error);
                 continue;
             }
             spared.push_back("kept " + file + ": it has " + std::to_string(old->keys) +

@@ -43,7 +43,11 @@ private:
     BackupSummary summary_{};
 };
 
-// Fails unless the file is a complete backup.
+// A filtered backup may be unreadable here, so a file beside it has its summary and its checksum.
+std::filesystem::path summary_file_of(const std::filesystem::path& backup);
+void write_summary_file(const std::filesystem::path& backup, const BackupSummary& summary);
+
+// Fails unless the file is a complete backup, or matches its summary file.
 Result<BackupSummary, Complaint> summarise_backup(const std::filesystem::path& file);
 
 // Returns nothing if `old` is the same or an earlier state of the history of `fresh`.

@@ -19,6 +19,8 @@ public:
     ~AtomicFile();
 
     void write(std::string_view bytes);
+    // Another process may write through this.
+    int descriptor() const { return descriptor_; }
     // Adopts the owner, group and mode of the file that it will replace, if there is one.
     void keep_permissions() const;
     // Begins anew.
