@@ -30,16 +30,15 @@ void PrintTo(const Section& section, std::ostream* out) {
 
 // Their sections go on from each other: read from beginning to end. Of every other page each
 // section is read by itself, against a cluster that is new.
-const std::set<std::string> in_one_piece{"docs/http-api.md", "docs/secure-cluster.md",
-                                         "docs/sign-in.md", "docs/tutorial.md"};
+const std::set<std::string> in_one_piece{"docs/git.md", "docs/http-api.md",
+                                         "docs/secure-cluster.md", "docs/sign-in.md",
+                                         "docs/tutorial.md"};
 
-// Sections that another test reads. tests/e2e/docs/test_tutorials.py runs the tutorials, and
-// tests/e2e/access/test_sign_in.py runs the page on signing in.
-const std::vector<Section> read_elsewhere{{"README.md", "## Quick start"},
-                                          {"docs/cli.md", "## Playground"},
-                                          {"docs/secure-cluster.md", ""},
-                                          {"docs/sign-in.md", ""},
-                                          {"docs/tutorial.md", ""}};
+// Sections that another test reads. tests/e2e/docs/test_tutorials.py runs the tutorials,
+// tests/e2e/access/test_sign_in.py the page on signing in, and tests/system/cli the one on git.
+const std::vector<Section> read_elsewhere{
+    {"README.md", "## Quick start"}, {"docs/cli.md", "## Playground"}, {"docs/git.md", ""},
+    {"docs/secure-cluster.md", ""},  {"docs/sign-in.md", ""},          {"docs/tutorial.md", ""}};
 
 struct Untyped {
     std::string page{};
@@ -60,6 +59,7 @@ const std::vector<Untyped> untyped{
     {"docs/access.md", "gavel --token-file ci.token token rotate",
      "tests/e2e/access/test_cli.py rotates so"},
     {"docs/access.md", "gavel policy set teams ", "tests/e2e/access types it"},
+    {"docs/backup.md", "age-keygen ", "tests/e2e/operations encrypts and decrypts so"},
     {"docs/backup.md", "systemctl disable ", "tests/system/procedures stops members so"},
     {"docs/backup.md", "gaveld recover --backup ", "tests/e2e/docs restores a secure cluster so"},
     {"docs/backup.md", "mkdir -p /run/gavel",
