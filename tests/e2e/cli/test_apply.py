@@ -6,7 +6,7 @@ import os
 import random
 import shlex
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -196,7 +196,7 @@ def test_files_are_stored_as_they_were_saved(site: Site) -> None:
     files = {'dos.conf': b'a=1\r\nb=2\r\n', 'marked.conf': b'\xef\xbb\xbfa=1\n', 'latin': b'caf\xe9',
              'wide': 'a=1'.encode('utf-16'), 'dos.json': b'{\r\n  "b": 1.0,\r\n  "a": "\\u00e9"\r\n}',
              'marked.yaml': b'\xef\xbb\xbfa: 1\r\n', 'my folder/a b .txt': b' ', '.env': b'A=1', 'empty': b'',
-             '100%?#"\\é': b'\0\1\2', '..x': b'1'}
+             '100%?#"\\é': b'\0\1\2', '..x': b'1', 'marked.json': b'\xef\xbb\xbf{}'}
     skipped = ['#a#', '.DS_Store', '.a.swp', '.gitignore', 'a.bak', 'a.orig', 'a~']
     write(site.folder, {**files, **dict.fromkeys(skipped, b'x'), 'sub/.git/config': b'secret'})
     (site.folder / '.#a').symlink_to('ann@desk.123')  # This is how Emacs locks a file.
@@ -208,7 +208,7 @@ def test_files_are_stored_as_they_were_saved(site: Site) -> None:
     assert site.items()['dos.json']['content_type'] == 'application/json'
 
 
-@pytest.mark.parametrize('content', [b'{"a":1,}', b'\xef\xbb\xbf{}', b'// note\n{}', b''])
+@pytest.mark.parametrize('content', [b'{"a":1,}', b'\xef\xbb\xbf{', b'// note\n{}', b''])
 def test_an_invalid_json_file_is_named(site: Site, content: bytes) -> None:
     write(site.folder, {'a': b'1', 'db.json': content})
     assert 'db.json' in site.refusal(INVALID)
@@ -321,9 +321,10 @@ def test_a_deployment_needs_read_and_write_on_the_whole_prefix(site: Site) -> No
     write(site.folder, {'sub/a': b'1'})
     for rule in (site.prefix, 'read'), (site.prefix, 'write'), (f'{site.prefix}sub/', 'read write'):
         site.refusal(DENIED, *token_of(site, rule))
-    undo = site.apply('--prune', *token_of(site, (site.prefix, 'read write')))['undo']
-    site.run('sh', '-c', undo)
-    assert site.stored() == {}
+    site.apply('--prune', *token_of(site, (site.prefix, 'read write')))
+    done = site.deploy({'sub/a': b'2'}, *token_of(site, (site.prefix, 'read write history')))
+    site.run('sh', '-c', done['undo'])
+    assert site.stored() == {'sub/a': b'1'} and '--token-file' in done['undo']
 
 
 def test_a_partly_readable_tree_is_neither_copied_nor_compared(site: Site, other: Site) -> None:
@@ -373,6 +374,12 @@ def test_diff_shows_the_drift_of_a_folder(site: Site) -> None:
         assert site.diff(spelling) == expected, spelling
     site.folder.rename(site.home / site.prefix)
     assert site.diff(site.prefix) == expected
+
+
+def test_equal_bytes_are_no_drift_whatever_their_type(site: Site) -> None:
+    site.gavel('put', f'{site.prefix}a.yaml', 'a: 1', '--content-type', 'text/plain')
+    site.gavel('put', f'{site.prefix}b', '[]')
+    assert site.deploy({'a.yaml': b'a: 1', 'b': b'[]'})['changes'] == [] and site.diff(site.folder) == {}
 
 
 def test_diff_compares_two_points(site: Site) -> None:
@@ -441,27 +448,22 @@ def test_a_folder_beyond_the_limits_is_refused_before_any_request(site: Site) ->
     expect_refusal()
 
 
-def test_values_full_of_control_characters_fit_the_request(site: Site) -> None:
-    files = {str(each): b'\1' * MIB for each in range(6)}  # As JSON escapes, these would take 36 MiB.
-    write(site.folder, files)
-    assert site.apply('--dry-run')['created'] == 6
-
-
 @pytest.mark.unsanitized('it needs 16 MiB to pass within the usual timeouts')
 def test_the_largest_deployment_reaches_a_watcher_and_is_undone(run: Run, site: Site) -> None:
     size, rest = divmod(16 * MIB, 10_000)
 
-    def largest_tree() -> Files:
-        return {f'{each % 100}/{each}': run.chance.randbytes(size + (each < rest)) for each in range(10_000)}
+    def largest_tree(content: Callable[[int], bytes]) -> Files:
+        return {f'{each % 100}/{each}': content(size + (each < rest)) for each in range(10_000)}
 
     def receive() -> list[int]:
         return [(next_event(stream) or {}).get('revision') for _ in range(10_000)]
 
-    first = largest_tree()
+    first = largest_tree(run.chance.randbytes)
     assert site.deploy(first)['created'] == 10_000
     stream = site.root.at(site.cluster.members[1]).watch(f'prefix={site.prefix}')
     with ThreadPoolExecutor() as pool:
-        write(site.folder, largest_tree())
+        # As JSON escapes, these values would not fit into a request.
+        write(site.folder, largest_tree(lambda count: b'\1' * count))
         received = pool.submit(receive)
         done = site.apply('--prune')
         assert done['changed'] == 10_000 and set(received.result()) == {done['revision']}
