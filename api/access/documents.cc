@@ -260,7 +260,7 @@ Result<statemachine::Policy, Problem> with_fields(statemachine::Policy policy,
 Result<statemachine::Identity, Problem> with_fields(statemachine::Identity identity,
                                                     const JsonFields& fields,
                                                     statemachine::FormatLevel) {
-    static_assert(fields_of<statemachine::Identity> == 7);
+    static_assert(fields_of<statemachine::Identity> == 8);
     if (find_field(fields, "policies") != nullptr) identity.policies.clear();
     if (find_field(fields, "certificates") != nullptr) identity.certificates.clear();
     const BodyField table[] = {
@@ -301,6 +301,8 @@ void write_document(JsonWriter& json, const Services& services, const IdentityAc
     json.open('{').text("name", identity.name).texts("policies", identity.policies);
     json.texts("certificates", identity.certificates);
     write_allowance(json.key("limits"), identity.allowance);
+    if (const auto& person = identity.person)
+        json.text("issuer", person->issuer).text("subject", person->subject);
     write_account(json, services, account);
     json.number("revision", identity.revision).close('}');
 }

@@ -8,6 +8,7 @@
 #include "api/access/permission_names.h"
 #include "api/resources/health.h"
 #include "api/resources/resources.h"
+#include "api/signin/person_name.h"
 #include "api/write/write.h"
 
 namespace gavel::api {
@@ -30,7 +31,7 @@ Result<PermissionQuery, Problem> parse_permission_query(const Call& call) {
     using statemachine::Permission;
     PermissionQuery question;
     RequestReader request(call);
-    question.identity = request.text("identity", check_access_name);
+    question.identity = request.text("identity", signin::check_identity_name);
     if (request.problem()) return *request.problem();
     const auto* word = call.parameters.find("realm");
     const auto realm = word != nullptr ? parse_realm(*word) : std::nullopt;

@@ -17,6 +17,7 @@
 #include "api/resources/resources.h"
 #include "api/signin/issuer.h"
 #include "api/signin/key_refresher.h"
+#include "api/signin/person_name.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
 #include "base/hex.h"
@@ -37,12 +38,19 @@ using statemachine::Revision;
 template <class T>
 using AccessDocuments = statemachine::AccessState::ByName<T> statemachine::AccessState::*;
 
+template <class T>
+constexpr NameCheck check_document_name =
+    std::is_same_v<T, Identity> ? signin::check_identity_name : check_access_name;
+
 // Responds with an error and returns false if the name in the path is invalid.
-bool require_access_name(const CallPtr& call) {
-    const auto invalid = check_access_name(call->name);
+bool require_access_name(const CallPtr& call, NameCheck check = check_access_name) {
+    const auto invalid = check(call->name);
     if (invalid) respond(call, {ProblemCode::bad_name, invalid->why});
     return !invalid;
 }
+
+// The router leaves a segment of the path as it is, but a person's name may have been escaped.
+void decode_identity_name(Call& call) { call.name = percent_decode(call.name).value_or(call.name); }
 
 // A document as one state has it. Only an identity has an account.
 template <class T>
@@ -69,7 +77,7 @@ template <class T>
 void list_access_documents(const CallPtr& call, AccessDocuments<T> table, std::string_view field) {
     const auto paging = page(*call);
     if (!paging) return respond(call, paging.error());
-    if (!paging->after.empty() && check_access_name(paging->after))
+    if (!paging->after.empty() && check_document_name<T>(paging->after))
         return respond(call, foreign_cursor());
     read(
         call,
@@ -96,7 +104,7 @@ void list_access_documents(const CallPtr& call, AccessDocuments<T> table, std::s
 template <class T>
 void get_access_document(const CallPtr& call, AccessDocuments<T> table,
                          AccessRefused::Reason missing) {
-    if (!require_access_name(call)) return;
+    if (!require_access_name(call, check_document_name<T>)) return;
     read(
         call,
         [table, name = call->name](const Machine& state) -> std::optional<StoredDocument<T>> {
@@ -261,6 +269,8 @@ statemachine::Issuer with_omitted_settings(const Call& call, statemachine::Issue
     if (before == stored.issuers.end() || has_field(call, "revision")) return issuer;
     if (!has_field(call, "token_ttl")) issuer.token_ttl = before->second->token_ttl;
     if (!has_field(call, "rules")) issuer.rules = before->second->rules;
+    if (!has_field(call, "grants")) issuer.grants = before->second->grants;
+    if (!has_field(call, "name_claim")) issuer.name_claim = before->second->name_claim;
     return issuer;
 }
 
@@ -320,16 +330,23 @@ void list_identities(const CallPtr& call) {
 }
 
 void get_identity(const CallPtr& call) {
+    decode_identity_name(*call);
     get_access_document(call, &AccessState::identities, AccessRefused::Reason::no_such_identity);
 }
 
 void set_identity(const CallPtr& call) {
+    decode_identity_name(*call);
+    if (check_access_name(call->name) && !signin::check_identity_name(call->name))
+        return respond(call,
+                       problem_of(AccessRefused{AccessRefused::Reason::is_person, call->name}));
     set_document<statemachine::SetIdentity>(call, &AccessState::identities,
                                             AccessRefused::Reason::no_such_identity);
 }
 
 void remove_identity(const CallPtr& call) {
-    if (require_access_name(call)) change_access(call, statemachine::RemoveIdentity{call->name});
+    decode_identity_name(*call);
+    if (require_access_name(call, signin::check_identity_name))
+        change_access(call, statemachine::RemoveIdentity{call->name});
 }
 
 void list_issuers(const CallPtr& call) {

@@ -8,12 +8,14 @@
 #include <utility>
 #include <variant>
 
+#include "api/access/authorisation.h"
 #include "api/access/documents.h"
 #include "api/durations.h"
 #include "api/resources/access_documents.h"
 #include "api/resources/resources.h"
 #include "api/signin/jwt.h"
 #include "api/signin/key_refresher.h"
+#include "api/signin/person_name.h"
 #include "api/text.h"
 #include "api/write/deduplication.h"
 #include "api/write/write.h"
@@ -273,6 +275,10 @@ private:
                 return reject_jwt(call_, mapping +
                                              ", but a name from a claim cannot select an "
                                              "administrator or a built-in identity");
+            case Reason::name_taken:
+            case Reason::too_many_policies:
+            case Reason::outdated_jwt:
+                return reject_jwt(call_, problem_of(*refused).detail);
             default:
                 break;
         }
@@ -298,13 +304,91 @@ private:
     unsigned attempts_ = 0;
 };
 
+bool can_own_tokens(const Call& call) {
+    if (!call.auth.is_enforced) return false;
+    const statemachine::IdentityId id = call.auth.principal.rights->id();
+    return id != statemachine::anonymous_id && id != statemachine::invited_id;
+}
+
+bool may_manage_token(const statemachine::AccessState& state, const Principal& who,
+                      const statemachine::AccessToken& token) {
+    return who.rights != nullptr &&
+           (who.rights->is_operator() || is_own_token(state, who.caller, token));
+}
+
+void list_visible_tokens(const CallPtr& call) {
+    const auto paging = page(*call);
+    if (!paging) return respond(call, paging.error());
+    const auto after = parse_token_id(paging->after);
+    if (!paging->after.empty() && !after) return respond(call, foreign_cursor());
+    RequestReader request(*call);
+    const auto identity = request.text("identity", signin::check_identity_name);
+    if (request.problem()) return respond(call, *request.problem());
+    read(
+        call,
+        [&gateway = call->services.gateway](const statemachine::Machine& state) {
+            return read_token_clock(state, gateway.time());
+        },
+        [after, identity, limit = paging->limit](const Call& back, const TokenClock& read) {
+            if (identity && !read.access_state->identities.contains(*identity)) {
+                using statemachine::AccessRefused;
+                return problem_response(
+                    back,
+                    problem_of(AccessRefused{AccessRefused::Reason::no_such_identity, *identity}));
+            }
+            const Principal who = identify(*read.access_state, back.auth.credentials);
+            const auto& tokens = read.access_state->tokens;
+            JsonWriter json;
+            json.open('{').number("revision", back.revision).key("tokens").open('[');
+            std::size_t count = 0;
+            statemachine::TokenId last = 0;
+            for (auto at = after ? tokens.upper_bound(*after) : tokens.begin(); at != tokens.end();
+                 ++at) {
+                if (identity && at->second->identity != *identity) continue;
+                if (!may_manage_token(*read.access_state, who, *at->second)) continue;
+                if (count++ == limit) return end_page(json, back, hex(last));
+                write_token(json, *at->second, read);
+                last = at->first;
+            }
+            return end_page(json, back, "");
+        });
+}
+
+// The route needs no right, so a request for another's token must not reach the log.
+void revoke_if_own(const CallPtr& call, statemachine::TokenId id) {
+    query(
+        call, {.timeout = call->services.options.request_timeout},
+        [](const statemachine::Machine& state) { return state.access(); },
+        [id](const CallPtr& back, const auto& state, std::uint64_t) {
+            const Principal who = identify(*state, back->auth.credentials);
+            const auto is_own = [&](statemachine::TokenId each) {
+                return may_manage_token(*state, who, *state->token(each));
+            };
+            if (std::ranges::any_of(rotation_chain(*state, id), is_own))
+                return change_access(back, statemachine::RemoveOwnToken{id});
+            using statemachine::AccessRefused;
+            respond(back, problem_of(AccessRefused{AccessRefused::Reason::no_such_token}));
+        });
+}
+
+void revoke_named_token(const CallPtr& call) {
+    const auto id = parse_token_id(call->name);
+    if (!id)
+        return respond(call,
+                       {ProblemCode::token_not_found,
+                        "the ID of an access token is the 16 hexadecimal digits after gavel_"});
+    if (!call->auth.principal.rights->is_operator()) return revoke_if_own(call, *id);
+    change_access(call, statemachine::RemoveToken{*id});
+}
+
 }  // namespace
 
 void create_token(const CallPtr& call) {
     static_assert(fields_of<statemachine::AddToken> == 6);
     statemachine::AddToken change;
     const BodyField table[] = {
-        {"identity", redacted_into(change.identity, check_access_name), Presence::required},
+        {"identity", redacted_into(change.identity, signin::check_identity_name),
+         Presence::required},
         {"ttl", token_ttl_into(change.ttl)},
         {"note", redacted_into(change.note, check_label)},
     };
@@ -344,48 +428,18 @@ void invite_member(const CallPtr& call) {
 }
 
 void list_tokens(const CallPtr& call) {
-    const auto paging = page(*call);
-    if (!paging) return respond(call, paging.error());
-    const auto after = parse_token_id(paging->after);
-    if (!paging->after.empty() && !after) return respond(call, foreign_cursor());
-    RequestReader request(*call);
-    const auto identity = request.text("identity", check_access_name);
-    if (request.problem()) return respond(call, *request.problem());
-    read(
-        call,
-        [&gateway = call->services.gateway](const statemachine::Machine& state) {
-            return read_token_clock(state, gateway.time());
-        },
-        [after, identity, limit = paging->limit](const Call& back, const TokenClock& read) {
-            if (identity && !read.access_state->identities.contains(*identity)) {
-                using statemachine::AccessRefused;
-                return problem_response(
-                    back,
-                    problem_of(AccessRefused{AccessRefused::Reason::no_such_identity, *identity}));
-            }
-            const auto& tokens = read.access_state->tokens;
-            JsonWriter json;
-            json.open('{').number("revision", back.revision).key("tokens").open('[');
-            std::size_t count = 0;
-            statemachine::TokenId last = 0;
-            for (auto at = after ? tokens.upper_bound(*after) : tokens.begin(); at != tokens.end();
-                 ++at) {
-                if (identity && at->second->identity != *identity) continue;
-                if (count++ == limit) return end_page(json, back, hex(last));
-                write_token(json, *at->second, read);
-                last = at->first;
-            }
-            return end_page(json, back, "");
-        });
+    const std::string* identity = call->parameters.find("identity");
+    const auto& rights = call->auth.principal.rights;
+    if (can_own_tokens(*call) && (identity == nullptr || *identity == rights->identity().name))
+        return list_visible_tokens(call);
+    require_rights(call, {{.kind = statemachine::Permission::Kind::operators}},
+                   list_visible_tokens);
 }
 
 void revoke_token(const CallPtr& call) {
-    const auto id = parse_token_id(call->name);
-    if (!id)
-        return respond(call,
-                       {ProblemCode::token_not_found,
-                        "the ID of an access token is the 16 hexadecimal digits after gavel_"});
-    change_access(call, statemachine::RemoveToken{*id});
+    if (can_own_tokens(*call) && !call->auth.principal.rights->is_operator())
+        return revoke_named_token(call);
+    require_rights(call, {{.kind = statemachine::Permission::Kind::operators}}, revoke_named_token);
 }
 
 void sign_in(const CallPtr& call) {

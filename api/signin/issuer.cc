@@ -13,6 +13,7 @@
 #include "api/access/documents.h"
 #include "api/durations.h"
 #include "api/request_input.h"
+#include "api/signin/person_name.h"
 #include "base/exhaustive.h"
 #include "base/str_append.h"
 #include "statemachine/access/access_state.h"
@@ -23,8 +24,10 @@ namespace {
 
 using statemachine::ClaimPattern;
 using statemachine::ClaimRule;
+using statemachine::PolicyGrant;
 
 constexpr std::chrono::milliseconds default_sign_in_ttl = std::chrono::minutes(15);
+constexpr std::string_view default_name_claim = "sub";
 
 std::optional<Unfit> check_issuer_text(std::string_view text) {
     const JsonField field{.kind = JsonField::Kind::text, .text = std::string(text)};
@@ -34,7 +37,8 @@ std::optional<Unfit> check_issuer_text(std::string_view text) {
                  " bytes without control characters"};
 }
 
-std::optional<Unfit> parse_claim_patterns(const JsonField& field, statemachine::ClaimRule& rule) {
+std::optional<Unfit> parse_claim_patterns(const JsonField& field,
+                                          std::vector<ClaimPattern>& claims) {
     const auto patterns = parse_json_object(field.raw);
     if (!patterns || patterns->size() > statemachine::claims_per_rule_max) {
         return Unfit{"claims must be an object with at most " +
@@ -45,10 +49,10 @@ std::optional<Unfit> parse_claim_patterns(const JsonField& field, statemachine::
             return Unfit{"the name of a claim " + invalid->why};
         if (const auto invalid = check_issuer_text(pattern.text))
             return Unfit{"the pattern for " + pattern.name + ' ' + invalid->why};
-        rule.claims.push_back({pattern.name, pattern.text});
+        claims.push_back({pattern.name, pattern.text});
     }
     // A client that reorders these fields must not alter the rule, which would revoke tokens.
-    std::ranges::sort(rule.claims, {}, &statemachine::ClaimPattern::claim);
+    std::ranges::sort(claims, {}, &statemachine::ClaimPattern::claim);
     return std::nullopt;
 }
 
@@ -60,7 +64,7 @@ Result<statemachine::ClaimRule, Unfit> parse_claim_rule(const JsonField& element
     statemachine::ClaimRule rule;
     for (const JsonField& field : *fields) {
         if (field.name == "claims") {
-            if (auto invalid = parse_claim_patterns(field, rule)) return *std::move(invalid);
+            if (auto invalid = parse_claim_patterns(field, rule.claims)) return *std::move(invalid);
         } else if (field.name == "identity") {
             if (const auto invalid = check_issuer_text(field.text))
                 return Unfit{"the identity " + invalid->why};
@@ -72,6 +76,34 @@ Result<statemachine::ClaimRule, Unfit> parse_claim_rule(const JsonField& element
     if (rule.identity.empty()) return malformed;
     if (auto invalid = check_claim_rule(rule)) return *std::move(invalid);
     return rule;
+}
+
+Result<PolicyGrant, Unfit> parse_policy_grant(const JsonField& element) {
+    static_assert(fields_of<PolicyGrant> == 2);
+    Unfit malformed{R"(a grant must be {"claims": {CLAIM: PATTERN, …}, "policy": NAME})"};
+    const auto fields = parse_json_object(element.raw);
+    if (!fields || fields->size() != 2) return malformed;
+    const JsonField* claims = find_field(*fields, "claims");
+    const JsonField* policy = find_field(*fields, "policy");
+    if (claims == nullptr || policy == nullptr || policy->kind != JsonField::Kind::text)
+        return malformed;
+    if (const auto invalid = check_access_name(policy->text))
+        return Unfit{"the policy is invalid: " + invalid->why};
+    PolicyGrant grant{.policy = policy->text};
+    if (auto invalid = parse_claim_patterns(*claims, grant.claims)) return *std::move(invalid);
+    if (grant.claims.empty())
+        return Unfit{"a grant must match at least one claim; to admit everyone, use sub=*"};
+    if (grant.claim_bytes() > statemachine::grant_bytes_max) {
+        return Unfit{"the claims and patterns must have at most " +
+                     std::to_string(statemachine::grant_bytes_max) + " bytes together"};
+    }
+    return grant;
+}
+
+void write_claim_patterns(JsonWriter& json, const std::vector<ClaimPattern>& claims) {
+    json.key("claims").open('{');
+    for (const auto& [claim, pattern] : claims) json.text(claim, pattern);
+    json.close('}');
 }
 
 // Decodes one segment of a JSON Pointer (RFC 6901).
@@ -252,15 +284,49 @@ bool takes_any_identity(const ClaimRule& rule) {
            });
 }
 
-std::string claim_rule_mistake(const std::string& issuer, const ClaimRule& rule,
-                               const statemachine::AccessState& stored) {
-    for (const ClaimPattern& required : rule.claims) {
+std::string claims_mistake(const std::string& issuer, const std::vector<ClaimPattern>& claims) {
+    for (const ClaimPattern& required : claims) {
         const std::string subject = "'" + required.claim + '=' + required.pattern + "' ";
         if (const auto mistake = pattern_mistake(required); !mistake.empty())
             return subject + std::string(mistake);
         if (required.claim == "iss" && !matches_wildcards(required.pattern, issuer))
             return absl::StrCat(subject, "never matches, because the issuer is ", issuer);
     }
+    return {};
+}
+
+std::string strangers_mistake(const std::string& issuer, const ClaimRule& rule) {
+    if (!admits_strangers(issuer, rule)) return {};
+    return "any user of " + issuer +
+           " could sign in; require a claim that names your project or organisation, such as " +
+           std::string(find_public_issuer(issuer)->owner_claims.front());
+}
+
+std::optional<Problem> reject_mistaken_grants(const statemachine::Issuer& issuer,
+                                              const statemachine::AccessState& stored) {
+    if (!issuer.grants.empty() && issuer.name.size() > granting_issuer_name_bytes_max) {
+        return bad_field("grants", "require an issuer name of at most " +
+                                       std::to_string(granting_issuer_name_bytes_max) +
+                                       " characters, because it is part of each person's name");
+    }
+    if (issuer.name_claim.contains("${") || !quoting_mistake(issuer.name_claim).empty())
+        return bad_field("name_claim", "must be only the name of a claim, such as email");
+    std::size_t number = 0;
+    for (const PolicyGrant& grant : issuer.grants) {
+        std::string mistake = claims_mistake(issuer.issuer, grant.claims);
+        if (mistake.empty()) mistake = strangers_mistake(issuer.issuer, {.claims = grant.claims});
+        if (mistake.empty() && !stored.policies.contains(grant.policy))
+            mistake = "the policy " + grant.policy + " does not exist; create it first";
+        ++number;
+        if (!mistake.empty())
+            return bad_field("grants", "grant " + std::to_string(number) + ": " + mistake);
+    }
+    return std::nullopt;
+}
+
+std::string claim_rule_mistake(const std::string& issuer, const ClaimRule& rule,
+                               const statemachine::AccessState& stored) {
+    if (std::string mistake = claims_mistake(issuer, rule.claims); !mistake.empty()) return mistake;
     if (takes_any_identity(rule))
         return "a JWT could choose any identity; add a fixed prefix, as in team-" + rule.identity;
     if (!takes_identity_from_claim(rule) && !stored.identities.contains(rule.identity))
@@ -272,7 +338,7 @@ std::string claim_rule_mistake(const std::string& issuer, const ClaimRule& rule,
 
 Result<statemachine::Issuer, Problem> parse_issuer(const std::string& name, std::string_view body,
                                                    std::vector<std::string>* ignored_keys) {
-    static_assert(fields_of<statemachine::Issuer> == 9);
+    static_assert(fields_of<statemachine::Issuer> == 11);
     statemachine::Issuer issuer{.name = name, .token_ttl = default_sign_in_ttl.count()};
     const auto read_keys = [&](const JsonField& field) -> FieldFault {
         auto keys = normalise_key_set(field.raw);
@@ -289,6 +355,14 @@ Result<statemachine::Issuer, Problem> parse_issuer(const std::string& name, std:
         issuer.rules.push_back(*std::move(rule));
         return std::nullopt;
     };
+    const auto add_grant = [&](const JsonField& element) -> FieldFault {
+        auto grant = parse_policy_grant(element);
+        if (!grant)
+            return Unfit{"grant " + std::to_string(issuer.grants.size() + 1) + ": " +
+                         grant.error().why};
+        issuer.grants.push_back(*std::move(grant));
+        return std::nullopt;
+    };
     const auto match_name = [&](const JsonField& field) -> FieldFault {
         if (field.text == name) return std::nullopt;
         return Unfit{"must match the name in the path, " + name};
@@ -303,11 +377,17 @@ Result<statemachine::Issuer, Problem> parse_issuer(const std::string& name, std:
         {"rules", as::Array{.most = statemachine::rules_per_issuer_max,
                             .read_element = add_rule,
                             .if_not_array = "must be a JSON array"}},
+        {"grants", as::Array{.most = statemachine::grants_per_issuer_max,
+                             .read_element = add_grant,
+                             .if_not_array = "must be a JSON array"}},
+        {"name_claim", as::Form{issuer.name_claim, check_issuer_text}},
         {"token_ttl", as::Duration{issuer.token_ttl, std::chrono::seconds(1), ttl_max}},
         {"name", as::Custom(match_name), Presence::unlisted},
         {"revision", as::Any{}, Presence::unlisted},
     };
     if (const auto read = read_body(body, table); !read) return read.error();
+    // Stating the default must not count as a change, which would remove all people.
+    if (issuer.name_claim == default_name_claim) issuer.name_claim.clear();
     if (issuer.keys_url.empty() && issuer.keys.empty())
         return bad_field("keys", "is required without keys_url");
     if (issuer.keys_url.empty() && !issuer.keys_ca.empty())
@@ -323,11 +403,20 @@ void write_document(JsonWriter& json, const statemachine::Issuer& issuer) {
     if (!issuer.keys_ca.empty()) json.text("keys_ca", issuer.keys_ca);
     json.key("rules").open('[');
     for (const statemachine::ClaimRule& rule : issuer.rules) {
-        json.open('{').key("claims").open('{');
-        for (const auto& [claim, pattern] : rule.claims) json.text(claim, pattern);
-        json.close('}').text("identity", rule.identity).close('}');
+        write_claim_patterns(json.open('{'), rule.claims);
+        json.text("identity", rule.identity).close('}');
     }
-    json.close(']').text("token_ttl", format_duration(std::chrono::milliseconds(issuer.token_ttl)));
+    json.close(']');
+    if (!issuer.grants.empty()) {
+        json.key("grants").open('[');
+        for (const PolicyGrant& grant : issuer.grants) {
+            write_claim_patterns(json.open('{'), grant.claims);
+            json.text("policy", grant.policy).close('}');
+        }
+        json.close(']');
+    }
+    if (!issuer.name_claim.empty()) json.text("name_claim", issuer.name_claim);
+    json.text("token_ttl", format_duration(std::chrono::milliseconds(issuer.token_ttl)));
     json.number("revision", issuer.revision).close('}');
 }
 
@@ -380,6 +469,32 @@ std::optional<std::string> apply_claim_rule(const statemachine::ClaimRule& rule,
     });
 }
 
+std::vector<std::uint64_t> matching_grants(const statemachine::Issuer& issuer,
+                                           const JsonFields& claims) {
+    const auto matches = [&](const auto& required) { return matches_claim(required, claims); };
+    std::vector<std::uint64_t> positions;
+    for (std::size_t at = 0; at < issuer.grants.size(); ++at) {
+        if (std::ranges::all_of(issuer.grants[at].claims, matches)) positions.push_back(at);
+    }
+    return positions;
+}
+
+std::optional<std::string> name_from_claims(const statemachine::Issuer& issuer,
+                                            const JsonFields& claims) {
+    const std::string_view path =
+        issuer.name_claim.empty() ? default_name_claim : std::string_view(issuer.name_claim);
+    // Many platforms let their users enter any address, and only mark it as unverified.
+    const JsonField* verified = find_field(claims, "email_verified");
+    if ((path == "email" || path == "/email") && verified != nullptr &&
+        text_of_claim(*verified) != "true") {
+        return std::nullopt;
+    }
+    const auto claim = find_claim(claims, path);
+    const auto value = claim ? text_of_claim(*claim) : std::nullopt;
+    if (!value || value->empty()) return std::nullopt;
+    return person_name(issuer.name, *value);
+}
+
 bool admits_strangers(std::string_view issuer, const ClaimRule& rule) {
     const PublicIssuer* platform = find_public_issuer(issuer);
     if (platform == nullptr || takes_identity_from_owner_id(*platform, rule)) return false;
@@ -399,25 +514,21 @@ std::optional<Problem> reject_mistaken_issuer(const statemachine::Issuer& issuer
     if (const auto mistake = audience_mistake(issuer.audience);
         !mistake.empty() && issuer.audience != before.audience)
         return bad_field("audience", "'" + issuer.audience + "' " + std::string(mistake));
-    if (issuer.rules.empty())
-        return bad_field("rules", "must have at least one rule, or no JWT could sign in");
+    if (issuer.rules.empty() && issuer.grants.empty())
+        return bad_field(
+            "rules", "must have at least one rule if there is no grant, or no JWT could sign in");
 
     std::size_t number = 0;
     for (const ClaimRule& rule : issuer.rules) {
         std::string mistake;
         if (issuer.issuer != before.issuer || std::ranges::count(before.rules, rule) == 0)
             mistake = claim_rule_mistake(issuer.issuer, rule, stored);
-        if (mistake.empty() && admits_strangers(issuer.issuer, rule)) {
-            mistake = "any user of " + issuer.issuer +
-                      " could sign in; require a claim that names your project or organisation, "
-                      "such as " +
-                      std::string(find_public_issuer(issuer.issuer)->owner_claims.front());
-        }
+        if (mistake.empty()) mistake = strangers_mistake(issuer.issuer, rule);
         ++number;
         if (!mistake.empty())
             return bad_field("rules", "rule " + std::to_string(number) + ": " + mistake);
     }
-    return std::nullopt;
+    return reject_mistaken_grants(issuer, stored);
 }
 
 }  // namespace gavel::api::signin

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +33,13 @@ bool takes_identity_from_claim(const statemachine::ClaimRule& rule);
 // Returns the identity's name if the claims match the rule and include all that the name refers to.
 // A name that was taken from a claim may be invalid.
 std::optional<std::string> apply_claim_rule(const statemachine::ClaimRule& rule,
+                                            const JsonFields& claims);
+
+// Returns the positions of the issuer's grants that the claims match.
+std::vector<std::uint64_t> matching_grants(const statemachine::Issuer& issuer,
+                                           const JsonFields& claims);
+// Returns the person's identity, unless its claim is missing or is an unverified e-mail address.
+std::optional<std::string> name_from_claims(const statemachine::Issuer& issuer,
                                             const JsonFields& claims);
 
 // Returns whether every user of a public platform, such as GitHub, can get a JWT that matches.

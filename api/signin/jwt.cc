@@ -91,19 +91,30 @@ Result<statemachine::SignIn, JwtFault> check_jwt_claims(const Jwt& jwt, const Js
     const JsonField* subject = find_field(claims, "sub");
     if (subject != nullptr && !is_plain_text(*subject, statemachine::subject_bytes_max))
         return JwtFault::invalid_subject;
+    statemachine::SignIn change{.origin = {.issuer = issuer.name,
+                                           .subject = jwt.subject,
+                                           .jwt_digest = tls::digest_jwt(jwt.text)},
+                                .issuer_revision = issuer.revision};
     for (const statemachine::ClaimRule& rule : issuer.rules) {
         auto identity = apply_claim_rule(rule, claims);
         // Earlier versions have stored such rules.
         if (!identity || admits_strangers(issuer.issuer, rule)) continue;
         if (check_access_name(*identity)) return JwtFault::invalid_identity;
-        return statemachine::SignIn{.identity = *std::move(identity),
-                                    .origin = {.issuer = issuer.name,
-                                               .subject = jwt.subject,
-                                               .jwt_digest = tls::digest_jwt(jwt.text)},
-                                    .issuer_revision = issuer.revision,
-                                    .may_be_operator = !takes_identity_from_claim(rule)};
+        change.identity = *std::move(identity);
+        change.may_be_operator = !takes_identity_from_claim(rule);
+        return change;
     }
-    return JwtFault::no_rule;
+
+    change.grants = matching_grants(issuer, claims);
+    if (change.grants.empty()) return JwtFault::no_rule;
+    auto name = name_from_claims(issuer, claims);
+    if (!name || jwt.subject.empty()) return JwtFault::no_name;
+    change.identity = *std::move(name);
+    // check_jwt_times() has ensured that this is a date, and not far in the future.
+    if (const JsonField* issued = find_field(claims, "iat"))
+        change.issued_at =
+            static_cast<statemachine::TimeMs>(std::max(date_in_ms(*issued).value_or(0), 0.0));
+    return change;
 }
 
 }  // namespace
@@ -140,7 +151,10 @@ std::string describe(JwtFault fault) {
                    std::to_string(statemachine::subject_bytes_max) +
                    " bytes without control characters";
         case JwtFault::no_rule:
-            return "no rule of the issuer matches the JWT's claims";
+            return "no rule of the issuer matches the JWT's claims, and no grant does";
+        case JwtFault::no_name:
+            return "the JWT must have a subject (sub) and the claim that the issuer's name_claim "
+                   "names; an e-mail address must not be marked as unverified (email_verified)";
         case JwtFault::invalid_identity:
             break;
     }

@@ -33,6 +33,7 @@ enum class JwtFault : std::uint8_t {
     not_yet_valid,
     invalid_subject,
     no_rule,
+    no_name,
     invalid_identity
 };
 std::string describe(JwtFault fault);

@@ -1,5 +1,6 @@
 #include "cli/access/access_call.h"
 
+#include <absl/strings/ascii.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
@@ -65,6 +66,34 @@ void parse_limit_option(const std::string& text, nlohmann::json& limits) {
                            "one of " + join_list(limit_names));
     }
     limits[name] = number ? nlohmann::json(*number) : nlohmann::json();
+}
+
+// Parses NAME:CLAIM=PATTERN,... into an object that has the name in `field`.
+Result<nlohmann::json, Complaint> parse_claims_for(const std::string& field,
+                                                   const std::string& text) {
+    const std::string form =
+        "use " + absl::AsciiStrToUpper(field) +
+        ":CLAIM=PATTERN[,CLAIM=PATTERN...], or --file for a pattern with a comma";
+    const std::size_t colon = end_of_rule_identity(text);
+    const std::string name = trimmed(text.substr(0, colon));
+    if (has_outer_quote(name)) return invalid_rule(text, quotes_advice);
+    const bool has_claim = name.contains("${");
+    if (name.empty() || (!has_claim && name.contains('='))) return invalid_rule(text, form);
+    auto claims = nlohmann::json::object();
+    for (const auto& part : split_list(text.substr(std::min(colon + 1, text.size())))) {
+        const auto equals = part.find('=');
+        if (equals == std::string::npos) return invalid_rule(text, form);
+        const std::string claim = trimmed(part.substr(0, equals));
+        const std::string pattern = trimmed(part.substr(equals + 1));
+        if (claim.empty() || pattern.empty()) return invalid_rule(text, form);
+        if (has_outer_quote(claim) || has_outer_quote(pattern))
+            return invalid_rule(text, quotes_advice);
+        if (!claims.emplace(claim, pattern).second)
+            return invalid_rule(text, "it names " + claim + " twice; use a rule for each pattern");
+    }
+    if (claims.empty() && !has_claim) return invalid_rule(text, form);
+    const nlohmann::json rule{{"claims", claims}, {field, name}};
+    return {boost::system::in_place_value, rule};
 }
 
 }  // namespace
@@ -196,28 +225,13 @@ Result<nlohmann::json, Complaint> parse_policy_rule(const std::string& realm,
 }
 
 Result<nlohmann::json, Complaint> parse_claim_rule(const std::string& text) {
-    const std::string form =
-        "use IDENTITY:CLAIM=PATTERN[,CLAIM=PATTERN...], or --file for a pattern with a comma";
-    const std::size_t colon = end_of_rule_identity(text);
-    const std::string identity = trimmed(text.substr(0, colon));
-    if (has_outer_quote(identity)) return invalid_rule(text, quotes_advice);
-    const bool has_claim = identity.contains("${");
-    if (identity.empty() || (!has_claim && identity.contains('='))) return invalid_rule(text, form);
-    auto claims = nlohmann::json::object();
-    for (const auto& part : split_list(text.substr(std::min(colon + 1, text.size())))) {
-        const auto equals = part.find('=');
-        if (equals == std::string::npos) return invalid_rule(text, form);
-        const std::string claim = trimmed(part.substr(0, equals));
-        const std::string pattern = trimmed(part.substr(equals + 1));
-        if (claim.empty() || pattern.empty()) return invalid_rule(text, form);
-        if (has_outer_quote(claim) || has_outer_quote(pattern))
-            return invalid_rule(text, quotes_advice);
-        if (!claims.emplace(claim, pattern).second)
-            return invalid_rule(text, "it names " + claim + " twice; use a rule for each pattern");
-    }
-    if (claims.empty() && !has_claim) return invalid_rule(text, form);
-    const nlohmann::json rule{{"claims", claims}, {"identity", identity}};
-    return {boost::system::in_place_value, rule};
+    return parse_claims_for("identity", text);
+}
+
+Result<nlohmann::json, Complaint> parse_policy_grant(const std::string& text) {
+    const std::string policy = trimmed(text.substr(0, text.find(':')));
+    if (policy.contains("${")) return invalid_rule(text, "a grant must name one fixed policy");
+    return parse_claims_for("policy", text);
 }
 
 std::string claim_rule_text(const nlohmann::json& rule) {
@@ -225,7 +239,8 @@ std::string claim_rule_text(const nlohmann::json& rule) {
     std::vector<std::string> parts;
     for (const auto& claim : claims.items())
         parts.push_back(claim.key() + '=' + text_of(claims, claim.key()));
-    return text_of(rule, "identity") + (parts.empty() ? "" : ":") + join_list(parts, ",");
+    return text_of(rule, rule.contains("policy") ? "policy" : "identity") +
+           (parts.empty() ? "" : ":") + join_list(parts, ",");
 }
 
 CLI::Option* add_limit_option(Command& command, nlohmann::json& limits,

@@ -79,6 +79,9 @@ Result<nlohmann::json, Complaint> parse_policy_rule(const std::string& realm,
 
 // Parses IDENTITY[:CLAIM=PATTERN[,CLAIM=PATTERN...]].
 Result<nlohmann::json, Complaint> parse_claim_rule(const std::string& text);
+// The same for a grant, which has a policy in place of the identity.
+Result<nlohmann::json, Complaint> parse_policy_grant(const std::string& text);
+// This writes a rule or a grant.
 std::string claim_rule_text(const nlohmann::json& rule);
 
 // These functions parse and show the limits of identities and policies.

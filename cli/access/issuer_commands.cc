@@ -27,6 +27,10 @@ struct IssuerOptions {
     std::string ca_file{};
     bool has_no_ca{};
     nlohmann::json rules = nlohmann::json::array();
+    bool has_no_rules{};
+    nlohmann::json grants = nlohmann::json::array();
+    bool has_no_grants{};
+    std::string name_claim{};
     std::optional<std::chrono::milliseconds> token_ttl{};
     RevocationOptions revocation{};
 
@@ -39,7 +43,10 @@ struct IssuerOptions {
         if (!keys_url.empty()) given.update({{"keys_url", keys_url}, {"keys", nullptr}});
         if (!keys_file.empty()) given["keys_url"] = nullptr;
         if (!keys_file.empty() || has_no_ca) given["keys_ca"] = nullptr;
-        if (!rules.empty()) given["rules"] = rules;
+        if (!rules.empty() || has_no_rules) given["rules"] = rules;
+        if (!grants.empty()) given["grants"] = grants;
+        if (has_no_grants) given["grants"] = nullptr;
+        if (!name_claim.empty()) given["name_claim"] = name_claim;
         if (token_ttl) given["token_ttl"] = format_duration(*token_ttl);
         return given;
     }
@@ -75,10 +82,11 @@ std::string read_issuer_ca(const std::string& file) {
 
 // Completes the settings of an issuer that does not exist.
 void complete_new_issuer(const IssuerOptions& options, nlohmann::json& issuer) {
-    if (options.issuer.empty() || options.audience.empty() || options.rules.empty()) {
+    if (options.issuer.empty() || options.audience.empty() ||
+        (options.rules.empty() && options.grants.empty())) {
         throw CommandFailure("issuer-not-found: there is no issuer " + options.name +
                                  "; check the name with gavel issuer ls, or create it with "
-                                 "--issuer, --audience and --rule",
+                                 "--issuer, --audience and --rule or --grant",
                              exit_not_found);
     }
     if (!options.keys_file.empty() || !options.keys_url.empty()) return;
@@ -125,13 +133,17 @@ void list_issuers(const Context& context) {
     const auto rules = [](const nlohmann::json& issuer) {
         return join_list(texts_in(issuer, "rules", claim_rule_text), "; ");
     };
+    const auto grants = [](const nlohmann::json& issuer) {
+        return join_list(texts_in(issuer, "grants", claim_rule_text), "; ");
+    };
     list_documents(context, "issuers",
                    {column("NAME", "name"),
                     column("ISSUER", "issuer"),
                     column("AUDIENCE", "audience"),
                     {"KEYS", keys},
                     column("TOKEN TTL", "token_ttl"),
-                    {"RULES", rules}});
+                    {"RULES", rules},
+                    {"GRANTS", grants, {}, true}});
 }
 
 CLI::Option* add_claim_rules(Command& command, nlohmann::json& rules) {
@@ -148,22 +160,37 @@ CLI::Option* add_claim_rules(Command& command, nlohmann::json& rules) {
         ->type_name("RULE");
 }
 
+CLI::Option* add_policy_grants(Command& command, nlohmann::json& grants) {
+    const auto take = [&grants](const std::string& text) {
+        const auto grant = parse_policy_grant(text);
+        if (!grant) throw CLI::ValidationError("--grant", grant.error().text);
+        grants.push_back(*grant);
+    };
+    return command
+        .add_each(
+            "--grant", take,
+            "Policy for each person with these claims, as "
+            "POLICY:CLAIM=PATTERN[,CLAIM=PATTERN...], replacing the current grants; repeatable")
+        ->type_name("GRANT");
+}
+
 void add_issuer_set(Command& group) {
     auto& command = group.add_command(
         "set", "Create or update an issuer; settings that are not given stay unchanged",
         {.examples = "gavel issuer set k8s --rule 'payments:sub=system:serviceaccount:payments:*'\n"
                      "gavel issuer set k8s --rule 'team-${/kubernetes.io/namespace}'\n"
-                     "gavel issuer set k8s --keys new-jwks.json",
+                     "gavel issuer set k8s --keys new-jwks.json\n"
+                     "gavel issuer set sso --name-claim email --grant 'payments:groups=payments'",
          .footer =
-             "A new issuer needs --issuer, --audience and --rule. By default, the members find "
-             "its\n"
-             "keys by OpenID discovery and keep them current. The first rule whose claims all\n"
-             "match applies. In a PATTERN, '*' matches any text. A CLAIM that starts with '/' is "
-             "a\n"
-             "JSON Pointer to a nested claim. In an IDENTITY, ${CLAIM} stands for that claim's "
-             "value.\n"
-             "New keys and additional rules keep the issued access tokens valid. Changing the\n"
-             "issuer, the audience or an existing rule revokes them."});
+             "A new issuer needs --issuer, --audience, and --rule or --grant. By default, the\n"
+             "members find its keys by OpenID discovery and keep them current. The first rule\n"
+             "whose claims all match applies. A JWT that matches no rule signs in as the person\n"
+             "ISSUER:NAME, with the policies of all grants that it matches.\n"
+             "In a PATTERN, '*' matches any text. A CLAIM that starts with '/' is a JSON Pointer\n"
+             "to a nested claim. In an IDENTITY, ${CLAIM} stands for that claim's value.\n"
+             "New keys, rules and grants keep the issued access tokens valid. Changing the\n"
+             "issuer, the audience or an existing rule revokes them. Changing or removing a\n"
+             "grant takes its policy away at once."});
     auto& options = command.runs(set_issuer);
     command.add_argument("ISSUER", options.name, "Name for the issuer");
     auto* file = command.add_file("--file", options.file,
@@ -191,7 +218,16 @@ void add_issuer_set(Command& group) {
             ->excludes(file, keys);
     command.add_flag("--no-keys-ca", options.has_no_ca, "Trust the system's CAs again")
         ->excludes(file, ca);
-    add_claim_rules(command, options.rules)->excludes(file);
+    auto* rules = add_claim_rules(command, options.rules)->excludes(file);
+    command.add_flag("--no-rules", options.has_no_rules, "Remove all rules")->excludes(file, rules);
+    auto* grants = add_policy_grants(command, options.grants)->excludes(file);
+    command.add_flag("--no-grants", options.has_no_grants, "Remove all grants")
+        ->excludes(file, grants);
+    command
+        .add_name("--name-claim", options.name_claim,
+                  "Claim that names a person, such as email (default: sub)")
+        ->type_name("CLAIM")
+        ->excludes(file);
     command
         .add_duration("--token-ttl", options.token_ttl,
                       "Lifetime of the access tokens (default: 15m)", std::chrono::seconds(1),

@@ -359,8 +359,9 @@ void add_token_commands(Command& app) {
     create.add_option("--note", options.note, "Description of the token's purpose");
     add_token_file(create, options);
 
-    auto& ls =
-        group.add_command("ls", "List access tokens and join tokens, and when they were last used");
+    auto& ls = group.add_command(
+        "ls", "List access tokens and join tokens, and when they were last used",
+        {.footer = "Administrators see all tokens. Other callers see their own."});
     ls.add_name("IDENTITY", ls.runs(list_tokens), "List only this identity's tokens");
 
     add_token_rotate(group);
@@ -368,7 +369,8 @@ void add_token_commands(Command& app) {
     auto& rm = group.add_command(
         "rm", "Revoke an access token or a join token",
         {.footer =
-             "This also revokes the token's predecessor and successors from gavel token rotate."});
+             "This also revokes the token's predecessor and successors from gavel token rotate.\n"
+             "Revoking one of your own tokens needs no permission."});
     auto& revoked = rm.runs(revoke_token);
     rm.add_name("ID", revoked.name, "Token ID, as shown by gavel token ls")->required();
     add_revocation_options(

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "statemachine/access/people.h"
 #include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
@@ -29,6 +30,25 @@ std::optional<LimitReached> check_token_limits(const AccessState& state, Identit
     if (state.tokens.size() - state.token_count(invited_id) >= table_limit)
         return LimitReached{LimitReached::What::tokens};
     return std::nullopt;
+}
+
+// Returns the rights that the sign-in would give, or the reason for a refusal.
+std::variant<Ptr<Rights>, Outcome> rights_after_sign_in(const AccessState& state,
+                                                        const Limits& limits,
+                                                        const SignIn& change) {
+    using Reason = AccessRefused::Reason;
+    const auto issuer = state.issuers.find(change.origin.issuer);
+    if (issuer == state.issuers.end() || issuer->second->revision != change.issuer_revision)
+        return AccessRefused{Reason::issuer_changed, change.origin.issuer};
+    if (is_built_in_identity(change.identity))
+        return AccessRefused{Reason::built_in, change.identity};
+    if (!change.grants.empty()) return plan_person(state, limits, *issuer->second, change);
+    auto rights = state.rights_of_name(change.identity);
+    if (rights == nullptr) return AccessRefused{Reason::no_such_identity, change.identity};
+    if (rights->identity().person) return AccessRefused{Reason::is_person, change.identity};
+    if (rights->is_operator() && !change.may_be_operator)
+        return AccessRefused{Reason::operator_from_claim, change.identity};
+    return rights;
 }
 
 }  // namespace
@@ -69,11 +89,8 @@ void AccessDraft::put(Identity identity) {
     const auto record = std::make_shared<const Identity>(std::move(identity));
     const auto before =
         replace(identity_row(record->name), state_.identities, record->name, record);
-    if (before != nullptr) {
-        for (const auto& name : before->certificates) state_.certificates.erase(name);
-    }
-    for (const auto& name : record->certificates) state_.certificates.set(name, record->id);
-    rebuild_rights(record);
+    if (before != nullptr) unindex(*before);
+    index(record);
 }
 
 void AccessDraft::put(AccessToken token) {
@@ -93,8 +110,10 @@ void AccessDraft::erase_policy(std::string_view name) {
 }
 
 void AccessDraft::erase_identity(std::string_view name) {
+    for (const auto& token : state_.tokens_of(state_.identities.at(name)->id))
+        erase_token(token->id);
     const auto before = replace(identity_row(name), state_.identities, std::string(name), {});
-    for (const auto& certificate : before->certificates) state_.certificates.erase(certificate);
+    unindex(*before);
     state_.rights.erase(before->id);
 }
 
@@ -116,6 +135,22 @@ void AccessDraft::unindex(const AccessToken& token) {
     state_.tokens_by_expiry.erase(std::pair(token.expires_at, token.id));
 }
 
+void AccessDraft::index(const Ptr<Identity>& identity) {
+    for (const auto& name : identity->certificates) state_.certificates.set(name, identity->id);
+    rebuild_rights(identity);
+    if (!identity->person) return;
+    ++state_.people;
+    if (identity->person->expires_at != 0)
+        state_.idle_people.set({identity->person->expires_at, identity->id}, identity);
+}
+
+void AccessDraft::unindex(const Identity& identity) {
+    for (const auto& name : identity.certificates) state_.certificates.erase(name);
+    if (!identity.person) return;
+    --state_.people;
+    state_.idle_people.erase(std::pair(identity.person->expires_at, identity.id));
+}
+
 void AccessDraft::rebuild_rights(const Ptr<Identity>& identity) {
     std::vector<Ptr<Policy>> policies;
     policies.reserve(identity->policies.size());
@@ -128,18 +163,26 @@ bool AccessDraft::rebuild_indexes() {
     state_.certificates = {};
     state_.tokens_by_identity = {};
     state_.tokens_by_expiry = {};
+    state_.people = 0;
+    state_.idle_people = {};
     for (const auto& [name, identity] : state_.identities) {
         for (const auto& policy : identity->policies) {
             if (!state_.policies.contains(policy)) return false;
         }
-        for (const auto& certificate : identity->certificates)
-            state_.certificates.set(certificate, identity->id);
-        rebuild_rights(identity);
+        index(identity);
     }
     for (const auto& [id, token] : state_.tokens) {
         if (token->invites.empty() && !state_.identities.contains(token->identity)) return false;
         if (token->origin && !state_.issuers.contains(token->origin->issuer)) return false;
         index(*token);
+    }
+    for (const auto& [name, issuer] : state_.issuers) {
+        for (const PolicyGrant& grant : issuer->grants) {
+            if (!state_.policies.contains(grant.policy)) return false;
+        }
+    }
+    for (const auto& [name, identity] : state_.identities) {
+        if (!is_consistent_person(state_, *identity)) return false;
     }
     return state_.rights.size() == state_.identities.size() &&
            state_.rights.contains(anonymous_id) == state_.is_on();
@@ -157,6 +200,10 @@ Ptr<AccessState> AccessDraft::publish(Rows& rows) {
     state_.next_expiry.reset();
     if (!state_.tokens_by_expiry.empty())
         state_.next_expiry = state_.tokens_by_expiry.begin()->first.first;
+    if (!state_.idle_people.empty()) {
+        const TimeMs first = state_.idle_people.begin()->first.first;
+        state_.next_expiry = std::min(first, state_.next_expiry.value_or(first));
+    }
     return std::make_shared<const AccessState>(std::move(state_));
 }
 
@@ -169,6 +216,8 @@ Outcome add_token(AccessDraft& draft, const Step& step, const Limits& limits,
     const auto rights = draft->rights_of_name(change.identity);
     if (!invites && rights == nullptr)
         return AccessRefused{Reason::no_such_identity, change.identity};
+    if (!invites && rights->identity().person)
+        return AccessRefused{Reason::is_person, change.identity};
     if (draft->tokens.contains(change.id)) return AccessRefused{Reason::token_taken};
     if (invites) {
         // Invitations have their own limit, because identities other than operators may create
@@ -192,26 +241,25 @@ Outcome add_token(AccessDraft& draft, const Step& step, const Limits& limits,
 
 Outcome plan_sign_in(const AccessState& state, TimeMs age_clock, const Limits& limits,
                      FormatLevel level, const SignIn& change) {
-    using Reason = AccessRefused::Reason;
-    const auto issuer = state.issuers.find(change.origin.issuer);
-    if (issuer == state.issuers.end() || issuer->second->revision != change.issuer_revision)
-        return AccessRefused{Reason::issuer_changed, change.origin.issuer};
-    if (is_built_in_identity(change.identity))
-        return AccessRefused{Reason::built_in, change.identity};
-    const auto rights = state.rights_of_name(change.identity);
-    if (rights == nullptr) return AccessRefused{Reason::no_such_identity, change.identity};
-    if (rights->is_operator() && !change.may_be_operator)
-        return AccessRefused{Reason::operator_from_claim, change.identity};
+    const auto planned = rights_after_sign_in(state, limits, change);
+    if (const auto* refusal = std::get_if<Outcome>(&planned)) return *refusal;
+    const auto& rights = std::get<Ptr<Rights>>(planned);
+    // A person whose grants have changed gets a new token, so that the change is written.
+    const bool is_unchanged = rights == state.rights_of_name(change.identity);
+    const DurationMs ttl = state.issuers.at(change.origin.issuer)->token_ttl;
 
     bool is_renewal = change.is_renewal;
     for (const auto& token : state.tokens_of(rights->id(), change.origin)) {
         is_renewal = level >= one_holder_level;
-        if (token->expires_at - age_clock > issuer->second->token_ttl / 2)
+        if (is_unchanged && token->expires_at - age_clock > ttl / 2)
             return AccessChanged{.token = token->id};
     }
-    if (state.tokens.contains(change.id)) return AccessRefused{Reason::token_taken};
+    if (state.tokens.contains(change.id)) return AccessRefused{AccessRefused::Reason::token_taken};
     const std::uint64_t own_limit = rights->allowance().tokens;
-    const std::uint64_t share = std::max<std::uint64_t>(limits.tokens / sign_in_share_divisor, 1);
+    const std::uint64_t share =
+        rights->identity().person
+            ? limits.tokens_per_person
+            : std::max<std::uint64_t>(limits.tokens / sign_in_share_divisor, 1);
     const std::size_t reserve = rights->is_operator() ? limits.operator_reserve : 0;
     const std::size_t factor = is_renewal ? renewal_limit_factor : 1;
     if (const auto reached =
@@ -226,6 +274,9 @@ Outcome sign_in(AccessDraft& draft, const Step& step, const Limits& limits, cons
     Outcome outcome = plan_sign_in(*draft, step.age_clock, limits, step.level, change);
     const auto* changed = std::get_if<AccessChanged>(&outcome);
     if (changed == nullptr || !changed->created) return outcome;
+    const auto rights = std::get<Ptr<Rights>>(rights_after_sign_in(*draft, limits, change));
+    if (rights != draft->rights_of_name(change.identity))
+        admit_person(draft, step, limits, rights->identity());
     // An expiry time of 0 would mean that the token never expires.
     const DurationMs ttl =
         std::max<DurationMs>(draft->issuers.at(change.origin.issuer)->token_ttl, 1);
@@ -304,6 +355,16 @@ Outcome revoke_token(AccessDraft& draft, const Step& step, const RemoveToken& ch
         if (id != change.id) outcome.token = id;
     }
     return outcome;
+}
+
+Outcome revoke_own_token(AccessDraft& draft, const Step& step, const RemoveOwnToken& change) {
+    const auto is_own = [&](TokenId id) {
+        return step.rights->is_operator() || is_own_token(*draft, *step.caller, *draft->token(id));
+    };
+    // The refusal does not reveal that another identity has a token with this ID.
+    if (!std::ranges::all_of(rotation_chain(*draft, change.id), is_own))
+        return AccessRefused{AccessRefused::Reason::no_such_token};
+    return revoke_token(draft, step, RemoveToken{change.id});
 }
 
 void revoke_tokens_of_issuer(AccessDraft& draft, std::string_view issuer) {

@@ -30,7 +30,7 @@ public:
     void put(AccessToken token);
     void put(Issuer issuer);
     void erase_policy(std::string_view name);
-    // The identity must have no tokens.
+    // This also erases the identity's tokens.
     void erase_identity(std::string_view name);
     void erase_token(TokenId id);
     void erase_issuer(std::string_view name);
@@ -53,6 +53,8 @@ private:
     Ptr<T> replace(RowKey row, SharedMap<Key, Ptr<T>>& table, const Key& key, const Ptr<T>& value);
     void index(const AccessToken& token);
     void unindex(const AccessToken& token);
+    void index(const Ptr<Identity>& identity);
+    void unindex(const Identity& identity);
     void rebuild_rights(const Ptr<Identity>& identity);
 
     AccessState state_;
@@ -82,6 +84,7 @@ inline constexpr TokenId rotated_id_bits = 0xff'ffff;
 std::vector<TokenId> rotation_chain(const AccessState& state, TokenId id);
 // From level 9 on this revokes the whole chain, and the outcome names its newest other token.
 Outcome revoke_token(AccessDraft& draft, const Step& step, const RemoveToken& change);
+Outcome revoke_own_token(AccessDraft& draft, const Step& step, const RemoveOwnToken& change);
 
 void revoke_tokens_of_issuer(AccessDraft& draft, std::string_view issuer);
 // Revokes the sign-in tokens of each identity that has become an operator since `before`, because

@@ -112,6 +112,15 @@ bool AccessState::has_credentials(IdentityId id) const {
     return found != rights.end() && !found->second->identity().certificates.empty();
 }
 
+bool is_own_token(const AccessState& state, const Caller& caller, const AccessToken& token) {
+    const auto rights = state.rights_of(caller);
+    if (rights == nullptr || rights->identity().name != token.identity) return false;
+    const auto presented = caller.by == Caller::By::token ? state.token(caller.token) : nullptr;
+    if (presented == nullptr || !presented->origin) return true;
+    return token.origin && token.origin->issuer == presented->origin->issuer &&
+           token.origin->subject == presented->origin->subject;
+}
+
 bool admits(const AccessToken& invitation, std::string_view name, std::uint64_t incarnation) {
     return incarnation != 0 && name == invitation.invites &&
            (invitation.incarnation == 0 || invitation.incarnation == incarnation);

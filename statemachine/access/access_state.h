@@ -46,7 +46,9 @@ struct AccessState {
     SharedMap<std::string, IdentityId> certificates{};
     SharedMap<TokenIndexKey, std::monostate> tokens_by_identity{};
     SharedMap<std::pair<TimeMs, TokenId>, std::monostate> tokens_by_expiry{};
-    std::optional<TimeMs> next_expiry{};
+    std::size_t people{};  // This counts the identities with Identity::person.
+    SharedMap<std::pair<TimeMs, IdentityId>, Ptr<Identity>> idle_people{};  // By their expiry.
+    std::optional<TimeMs> next_expiry{};  // Of a token or an idle person.
 
     bool is_on() const { return switched != nullptr; }
     bool is_narrowed() const { return is_on() && switched->narrowed != 0; }
@@ -66,6 +68,10 @@ struct AccessState {
     // Returns whether a caller can still authenticate as the identity without signing in again.
     bool has_credentials(IdentityId id) const;
 };
+
+// Returns whether the caller may list and revoke the token without being an operator. Many subjects
+// can share an identity, so a caller that has signed in owns only the tokens of its own subject.
+bool is_own_token(const AccessState& state, const Caller& caller, const AccessToken& token);
 
 // Returns whether the invitation allows this data directory to join under this name.
 bool admits(const AccessToken& invitation, std::string_view name, std::uint64_t incarnation);

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "statemachine/access/records.h"
 
@@ -71,6 +72,9 @@ struct SignIn {
     bool may_be_operator{};      // This is false if the identity's name was taken from a claim.
     // From level 9 on: the caller also presented a valid token of this identity and issuer.
     bool is_renewal{};
+    // From level 9 on: the JWT matches these of Issuer::grants, so the identity is a person's.
+    std::vector<std::uint64_t> grants{};
+    TimeMs issued_at{};  // This is the "iat" claim of a person's JWT, or 0.
     bool operator==(const SignIn&) const = default;
 };
 // Gives the caller a successor of the token that it presented.
@@ -81,8 +85,15 @@ struct RotateToken {
     bool operator==(const RotateToken&) const = default;
 };
 
+// From level 9 on: like RemoveToken, but needs no permission. Unless the caller is an operator, it
+// finds only the tokens for which is_own_token() holds.
+struct RemoveOwnToken {
+    TokenId id{};
+    bool operator==(const RemoveOwnToken&) const = default;
+};
+
 using AccessChange =
     std::variant<EnableAccess, SetPolicy, RemovePolicy, SetIdentity, RemoveIdentity, AddToken,
-                 RemoveToken, SetIssuer, RemoveIssuer, SignIn, RotateToken>;
+                 RemoveToken, SetIssuer, RemoveIssuer, SignIn, RotateToken, RemoveOwnToken>;
 
 }  // namespace gavel::statemachine

@@ -82,6 +82,16 @@ struct Policy {
     }
 };
 
+// Marks an identity that a sign-in has created from the grants of an issuer.
+struct Person {
+    std::string issuer{};   // This is Issuer::name.
+    std::string subject{};  // Only JWTs with this "sub" claim sign in as the identity.
+    std::vector<std::uint64_t> grants{};  // These are positions in Issuer::grants.
+    TimeMs issued_at{};   // This is the "iat" claim of the JWT that last changed the policies.
+    TimeMs expires_at{};  // This is a time of the age clock, or 0 while the person has a token.
+    bool operator==(const Person&) const = default;
+};
+
 struct Identity {
     std::string name{};
     std::vector<std::string> policies{};
@@ -92,6 +102,7 @@ struct Identity {
     // These are the revisions since which it has had each policy. The list is empty if all are
     // `revision`, and always below level 9.
     std::vector<Revision> assigned{};
+    std::optional<Person> person{};  // This exists from level 9 on.
     bool operator==(const Identity&) const = default;
 
     Revision assigned_at(std::size_t policy) const {
@@ -113,6 +124,19 @@ struct ClaimRule {
     bool operator==(const ClaimRule&) const = default;
 };
 
+// Gives a policy to each person whose JWT matches all the patterns.
+struct PolicyGrant {
+    std::vector<ClaimPattern> claims{};
+    std::string policy{};
+    bool operator==(const PolicyGrant&) const = default;
+
+    std::size_t claim_bytes() const {
+        std::size_t sum = 0;
+        for (const ClaimPattern& one : claims) sum += one.claim.size() + one.pattern.size();
+        return sum;
+    }
+};
+
 // A platform whose JWTs can be exchanged for access tokens, from level 8 on. The member that
 // receives a JWT verifies it, so the state machine does not interpret the keys or the rules.
 struct Issuer {
@@ -127,6 +151,9 @@ struct Issuer {
     // this PEM text, or the system's if it is empty.
     std::string keys_url{};
     std::string keys_ca{};
+    // From level 9 on, a JWT that matches no rule gets the policies of all grants that it matches.
+    std::vector<PolicyGrant> grants{};
+    std::string name_claim{};  // This claim names the person. If it is empty, "sub" does.
     bool operator==(const Issuer&) const = default;
 };
 

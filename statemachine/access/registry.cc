@@ -7,6 +7,7 @@
 
 #include "base/invariant.h"
 #include "statemachine/access/access_draft.h"
+#include "statemachine/access/people.h"
 #include "statemachine/keys/keys.h"
 
 namespace gavel::statemachine {
@@ -103,6 +104,10 @@ struct AccessChangeVisitor {
         const Revision current = revision_in(draft->policies, change.name);
         if (!holds(precondition, current)) return PreconditionFailed{current};
         if (current == 0) return AccessRefused{Reason::no_such_policy, change.name};
+        for (const auto& [name, issuer] : draft->issuers) {
+            if (std::ranges::count(issuer->grants, change.name, &PolicyGrant::policy) > 0)
+                return AccessRefused{Reason::policy_granted, name};
+        }
         for (const auto& [name, identity] : draft->identities) {
             if (std::ranges::count(identity->policies, change.name) > 0) {
                 return AccessRefused{Reason::policy_in_use, name};
@@ -120,7 +125,9 @@ struct AccessChangeVisitor {
             (identity.name == anonymous_name && !identity.certificates.empty())) {
             return AccessRefused{Reason::built_in, identity.name};
         }
-        if (current == 0 && draft->identities.size() >= limits.identities) {
+        if (identity.person || (current != 0 && draft->identities.at(identity.name)->person))
+            return AccessRefused{Reason::is_person, identity.name};
+        if (current == 0 && draft->identities.size() - draft->people >= limits.identities) {
             return LimitReached{LimitReached::What::identities};
         }
         identity.id = current == 0 ? step.revision : draft->identities.at(identity.name)->id;
@@ -148,8 +155,6 @@ struct AccessChangeVisitor {
         if (!holds(precondition, current)) return PreconditionFailed{current};
         if (change.name == anonymous_name) return AccessRefused{Reason::built_in, change.name};
         if (current == 0) return AccessRefused{Reason::no_such_identity, change.name};
-        for (const auto& token : draft->tokens_of(draft->identities.at(change.name)->id))
-            draft.erase_token(token->id);
         draft.erase_identity(change.name);
         return AccessChanged{};
     }
@@ -164,6 +169,10 @@ struct AccessChangeVisitor {
         return revoke_token(draft, step, change);
     }
 
+    Outcome operator()(const RemoveOwnToken& change) const {
+        return revoke_own_token(draft, step, change);
+    }
+
     Outcome operator()(const SetIssuer& change) const {
         Issuer issuer = change.issuer;
         const Revision current = revision_in(draft->issuers, issuer.name);
@@ -171,8 +180,15 @@ struct AccessChangeVisitor {
         if (current == 0 && draft->issuers.size() >= limits.issuers) {
             return LimitReached{LimitReached::What::issuers};
         }
-        if (current != 0 && !keeps_issued_tokens(*draft->issuers.at(issuer.name), issuer))
-            revoke_tokens_of_issuer(draft, issuer.name);
+        for (const PolicyGrant& grant : issuer.grants) {
+            if (!draft->policies.contains(grant.policy))
+                return AccessRefused{Reason::no_such_policy, grant.policy};
+        }
+        if (current != 0) {
+            const Issuer& before = *draft->issuers.at(issuer.name);
+            if (!keeps_issued_tokens(before, issuer)) revoke_tokens_of_issuer(draft, issuer.name);
+            withdraw_grants(draft, step, before, &issuer);
+        }
         issuer.revision = step.revision;
         draft.put(std::move(issuer));
         return AccessChanged{.created = current == 0};
@@ -183,6 +199,7 @@ struct AccessChangeVisitor {
         if (!holds(precondition, current)) return PreconditionFailed{current};
         if (current == 0) return AccessRefused{Reason::no_such_issuer, change.name};
         revoke_tokens_of_issuer(draft, change.name);
+        withdraw_grants(draft, step, *draft->issuers.at(change.name), nullptr);
         draft.erase_issuer(change.name);
         return AccessChanged{};
     }
@@ -204,10 +221,11 @@ Outcome AccessRegistry::change(Step& step, const ChangeAccess& command) {
     if (anonymous->is_operator()) {
         return AccessRefused{Reason::built_in, std::string(anonymous_name)};
     }
-    // A sign-in cannot affect operators, and is too frequent for these passes over all identities.
+    // A sign-in affects no operator's lasting credentials, and is too frequent for these passes.
     if (!std::holds_alternative<SignIn>(command.change)) {
         if (loses_last_operator(*state_, *draft)) return AccessRefused{Reason::last_operator};
         revoke_sign_ins_of_new_operators(draft, *state_);
+        mark_idle_people(draft, *state_, step, limits_);
     }
     if (!draft->is_narrowed() && !anonymous->has_everything()) {
         draft.put(AccessSwitch{draft->switched->enabled, step.revision});
@@ -226,6 +244,8 @@ bool AccessRegistry::expire(Step& step) {
         expired.insert(id);
     }
     for (const TokenId id : expired) draft.erase_token(id);
+    remove_expired_people(draft, step);
+    mark_idle_people(draft, *state_, step, limits_);
     state_ = draft.publish(step.rows);
     return true;
 }
@@ -286,7 +306,8 @@ void AccessRegistry::check_invariants() const {
     AccessDraft rebuilt(*state_);
     invariant(rebuilt.rebuild_indexes() && rebuilt->certificates == state_->certificates &&
                   rebuilt->tokens_by_identity == state_->tokens_by_identity &&
-                  rebuilt->tokens_by_expiry == state_->tokens_by_expiry,
+                  rebuilt->tokens_by_expiry == state_->tokens_by_expiry &&
+                  rebuilt->people == state_->people && rebuilt->idle_people == state_->idle_people,
               "identities, policies and tokens fit together");
     invariant(operator_credentials(*state_) != OperatorCredentials::expiring,
               "the last operator does not expire");

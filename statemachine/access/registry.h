@@ -18,7 +18,7 @@ public:
     const Ptr<AccessState>& state() const { return state_; }
 
     Outcome change(Step& step, const ChangeAccess& command);
-    // Removes the expired tokens, and returns whether there were any.
+    // Removes the expired tokens and people, and returns whether there were any.
     bool expire(Step& step);
     void record_token_uses(Step& step, const NoteTokenUses& command);
     // Records that this data directory has joined with the invitation.

@@ -18,23 +18,19 @@ std::set<IdentityId> identities_with_revoked_credential(const AccessState& befor
                                                         const AccessState& after,
                                                         const AccessChange& change) {
     std::set<IdentityId> identities;
-    if (const auto* removed = std::get_if<RemoveToken>(&change)) {
-        for (const TokenId id : rotation_chain(before, removed->id)) {
-            if (!after.tokens.contains(id))
-                identities.insert(before.index_key_of(*before.token(id)).identity);
-        }
-    } else if (const auto* set = std::get_if<SetIdentity>(&change)) {
+    if (const auto* set = std::get_if<SetIdentity>(&change)) {
         const auto old_rights = before.rights_of_name(set->identity.name);
         const auto is_removed = [&](const auto& name) {
             return !after.certificates.contains(name);
         };
         if (old_rights && std::ranges::any_of(old_rights->identity().certificates, is_removed))
             identities.insert(old_rights->id());
-    } else if (std::holds_alternative<SetIssuer>(change) ||
+    } else if (std::holds_alternative<RemoveToken>(change) ||
+               std::holds_alternative<RemoveOwnToken>(change) ||
+               std::holds_alternative<SetIssuer>(change) ||
                std::holds_alternative<RemoveIssuer>(change)) {
-        for (const auto& entry : before.tokens_by_identity) {
-            if (!after.tokens.contains(entry.first.token)) identities.insert(entry.first.identity);
-        }
+        for (const TokenId id : before.tokens.keys_missing_in(after.tokens))
+            identities.insert(before.index_key_of(*before.token(id)).identity);
     }
     return identities;
 }
@@ -138,8 +134,12 @@ Outcome AccessEnforcer::change(Step& step, const ChangeAccess& command) {
         return StorageFull{};
     Outcome outcome = registry_.change(step, command);
     auto* changed = std::get_if<AccessChanged>(&outcome);
-    // Sign-ins are frequent, and never take anything away.
-    if (changed == nullptr || std::holds_alternative<SignIn>(command.change)) return outcome;
+    if (changed == nullptr) return outcome;
+    // Sign-ins are frequent, and take something away only if they change a person.
+    if (std::holds_alternative<SignIn>(command.change) &&
+        before->rights.is_copy_of(registry_.state()->rights)) {
+        return outcome;
+    }
     std::vector<SessionId> revoked;
     if (command.now || step.level >= one_holder_level)
         revoked = revoked_sessions(*before, *registry_.state(), command, sessions_, locks_, keys_);
@@ -149,7 +149,12 @@ Outcome AccessEnforcer::change(Step& step, const ChangeAccess& command) {
 
 void AccessEnforcer::expire_tokens(Step& step) {
     const Ptr<AccessState> before = registry_.state();
-    if (registry_.expire(step)) enforce(step, *before, {}, {});
+    if (!registry_.expire(step)) return;
+    std::vector<SessionId> revoked;
+    for (const IdentityId person : before->rights.keys_missing_in(registry_.state()->rights)) {
+        for (const SessionId id : sessions_.of(person, 0, SIZE_MAX)) revoked.push_back(id);
+    }
+    enforce(step, *before, std::move(revoked), {});
 }
 
 void AccessEnforcer::on_upgrade(Step& step) {

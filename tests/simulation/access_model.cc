@@ -102,6 +102,19 @@ bool AccessModel::Tables::has_credentials(const std::string& identity) const {
            (!identities.at(identity).certificates.empty() || std::ranges::any_of(tokens, is_its));
 }
 
+void AccessModel::Tables::set_person(const std::string& name, const PersonRecord& person) {
+    people[name] = person;
+    auto& granted = identities.at(name).policies;
+    granted.clear();
+    for (const PolicyGrant& grant : person.grants) granted.push_back(grant.policy);
+}
+
+void AccessModel::Tables::remove_identity(const std::string& name) {
+    identities.erase(name);
+    people.erase(name);
+    std::erase_if(tokens, [&](const auto& token) { return token.second.made.identity == name; });
+}
+
 const AccessModel::Tables& AccessModel::tables_at(Revision at) const {
     return std::prev(tables_.upper_bound(at))->second;
 }
@@ -184,6 +197,10 @@ struct AccessModel::Authoriser {
         return may(verb::read) && may(verb::write) && guards(back.guard) &&
                (is_recent || may(verb::history));
     }
+    template <OneOf<StagePuts, DiscardPuts, ApplyTree, SetTag, RemoveTag> OfTree>
+    bool operator()(const OfTree& one) const {
+        return all_of(verb::read, one.prefix) && all_of(verb::write, one.prefix);
+    }
     bool operator()(const SetQuota& one) const { return all_of(verb::quota, one.prefix); }
     bool operator()(const SetSchema& one) const { return all_of(verb::schema, one.prefix); }
 
@@ -220,7 +237,8 @@ struct AccessModel::Authoriser {
     }
     bool operator()(const ChangeAccess& command) const {
         if (std::holds_alternative<SignIn>(command.change) ||
-            std::holds_alternative<RotateToken>(command.change)) {
+            std::holds_alternative<RotateToken>(command.change) ||
+            std::holds_alternative<RemoveOwnToken>(command.change)) {
             return true;
         }
         const auto* token = std::get_if<AddToken>(&command.change);
@@ -344,9 +362,7 @@ void AccessModel::record_change(const Entry& entry, const AccessChanged& outcome
         const Revision born = is_made ? now : at->second.id;
         (at->second = set->identity).id = born;
     } else if (const auto* gone = std::get_if<RemoveIdentity>(&command.change)) {
-        tables.identities.erase(gone->name);
-        std::erase_if(tables.tokens,
-                      [&](const auto& token) { return token.second.made.identity == gone->name; });
+        tables.remove_identity(gone->name);
     } else if (const auto* token = std::get_if<AddToken>(&command.change)) {
         add(*token);
     } else if (const auto* issuer = std::get_if<SetIssuer>(&command.change)) {
@@ -358,10 +374,18 @@ void AccessModel::record_change(const Entry& entry, const AccessChanged& outcome
     } else if (const auto* rotation = std::get_if<RotateToken>(&command.change)) {
         expect(entry.caller.by == Caller::By::token, "only a presented token is rotated");
         record_rotation(*rotation, entry.caller.token);
+    } else if (const auto* own = std::get_if<RemoveOwnToken>(&command.change)) {
+        const Actor actor = tables.actor(entry.caller).value();
+        record_revocation(own->id, outcome);
+        for (const auto& [id, record] : tables_at(now - 1).tokens) {
+            expect(tables.tokens.contains(id) || actor.is_operator ||
+                       record.made.identity == actor.who.first,
+                   "a caller revokes only its own tokens");
+        }
     } else {
         record_revocation(std::get<RemoveToken>(command.change).id, outcome);
     }
-    revoke_sign_ins_of_new_operators();
+    if (!std::holds_alternative<SignIn>(command.change)) revoke_sign_ins_of_new_operators();
 }
 
 // A null `issuer` means that it was removed.
@@ -380,16 +404,48 @@ void AccessModel::record_issuer(const std::string& name, const Issuer* issuer) {
             if (keeps_tokens) ++next;
         }
     }
+    withdraw_grants(before, issuer);
     if (keeps_tokens) return;
     std::erase_if(tables.tokens, [&](const auto& token) { return token.second.issuer == name; });
 }
 
+// The workload never reaches the time or the number at which idle people are removed.
+void AccessModel::withdraw_grants(const Issuer& before, const Issuer* after) {
+    Tables& tables = amend();
+    const bool keeps_people = after != nullptr && before.issuer == after->issuer &&
+                              before.audience == after->audience &&
+                              before.name_claim == after->name_claim;
+    for (auto [name, person] : std::map(tables.people)) {
+        if (person.issuer != before.name) continue;
+        std::erase_if(person.grants, [&](const PolicyGrant& grant) {
+            return !keeps_people || std::ranges::count(after->grants, grant) == 0;
+        });
+        person.grants.empty() ? tables.remove_identity(name) : tables.set_person(name, person);
+    }
+}
+
+void AccessModel::record_person(const SignIn& change) {
+    Tables& tables = amend();
+    const auto [at, is_new] = tables.identities.try_emplace(change.identity);
+    const auto known = tables.people.find(change.identity);
+    expect(
+        is_new || (known != tables.people.end() && known->second.issuer == change.origin.issuer &&
+                   known->second.subject == change.origin.subject),
+        "a person takes over no identity");
+    if (is_new) at->second.id = machine_.revision();
+    PersonRecord person{change.origin.issuer, change.origin.subject};
+    for (const std::uint64_t position : change.grants)
+        person.grants.push_back(tables.issuers.at(person.issuer).grants.at(position));
+    tables.set_person(change.identity, person);
+}
+
 void AccessModel::record_sign_in(const SignIn& change, const AccessChanged& outcome) {
+    if (!change.grants.empty()) record_person(change);
     const auto actor = tables().actor(change.identity);
     const auto issuer = tables().issuers.find(change.origin.issuer);
     expect(issuer != tables().issuers.end() && issuer->second.revision == change.issuer_revision,
            "a sign-in was verified against the current issuer");
-    expect(actor && (change.may_be_operator || !actor->is_operator),
+    expect(actor && (change.may_be_operator || !change.grants.empty() || !actor->is_operator),
            "a name from a claim yields no operator");
     if (!outcome.created) {
         const auto token = tables().tokens.find(outcome.token);
@@ -514,6 +570,7 @@ void AccessModel::record_ownership(const Entry& entry, const Outcome& outcome) {
 void AccessModel::check_sessions_ended(const ChangeAccess& command) {
     const Tables& before = tables_at(machine_.revision() - 1);
     const bool revokes_tokens = std::holds_alternative<RemoveToken>(command.change) ||
+                                std::holds_alternative<RemoveOwnToken>(command.change) ||
                                 std::holds_alternative<SetIssuer>(command.change) ||
                                 std::holds_alternative<RemoveIssuer>(command.change);
     const auto* set = std::get_if<SetIdentity>(&command.change);
@@ -551,7 +608,7 @@ void AccessModel::check_sessions_ended(const ChangeAccess& command) {
         if (is_orphaned) continue;
         const bool has_waited = std::ranges::any_of(
             waits_, [id = id](const auto& wait) { return wait.first.second == id; });
-        const bool is_touched = !is || loses_token ||
+        const bool is_touched = !is || loses_token || is->rules != was->rules ||
                                 (set != nullptr && set->identity.name == owner.first) ||
                                 (policy != nullptr && owner.first != "socket" &&
                                  std::ranges::count(before.identities.at(owner.first).policies,

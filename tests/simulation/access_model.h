@@ -57,16 +57,24 @@ private:
         std::string issuer{};  // Only a sign-in token has this.
         std::optional<statemachine::TokenId> replaces{};
     };
+    struct PersonRecord {
+        std::string issuer{};
+        std::string subject{};
+        std::vector<statemachine::PolicyGrant> grants{};
+    };
     struct Tables {
         std::map<std::string, statemachine::Policy> policies{};
         // This is empty while access control is disabled.
         std::map<std::string, statemachine::Identity> identities{};
         std::map<statemachine::TokenId, TokenRecord> tokens{};
         std::map<std::string, statemachine::Issuer> issuers{};
+        std::map<std::string, PersonRecord> people{};
 
         std::optional<Actor> actor(const statemachine::Caller& caller) const;
         std::optional<Actor> actor(const std::string& identity) const;
         bool has_credentials(const std::string& identity) const;
+        void set_person(const std::string& name, const PersonRecord& person);
+        void remove_identity(const std::string& name);
     };
     struct Wait {
         statemachine::Caller caller{};
@@ -83,6 +91,8 @@ private:
     void record_change(const statemachine::Entry& entry,
                        const statemachine::AccessChanged& outcome);
     void record_issuer(const std::string& name, const statemachine::Issuer* issuer);
+    void withdraw_grants(const statemachine::Issuer& before, const statemachine::Issuer* after);
+    void record_person(const statemachine::SignIn& change);
     void record_sign_in(const statemachine::SignIn& change,
                         const statemachine::AccessChanged& outcome);
     void record_revocation(statemachine::TokenId id, const statemachine::AccessChanged& outcome);

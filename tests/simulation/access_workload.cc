@@ -66,7 +66,30 @@ void AccessWorkload::act(Member& member) {
     submit(member, work(session), caller);
 }
 
+void AccessWorkload::act_on_people(Member& member) {
+    const std::uint64_t dice = prng_.below(100);
+    if (!tables_->issuers.contains("sso") || dice < 20) {
+        Issuer issuer{.name = "sso", .issuer = "https://sso", .token_ttl = longest_ttl_ms};
+        for (const char* group : {"a", "b"})
+            issuer.grants.push_back({{{"groups", group}}, name("p", 2)});
+        const ChangeAccess command{.change = SetIssuer{issuer}, .now = prng_.chance(30)};
+        return submit(member, command, {.by = Caller::By::socket});
+    }
+    if (dice < 35) {
+        const ChangeAccess command{.change = RemoveOwnToken{token_id()}, .now = prng_.chance(30)};
+        return submit(member, command, token_holder());
+    }
+    SignIn change = sign_in();
+    change.identity.insert(0, "sso:");
+    change.origin.issuer = "sso";
+    change.issuer_revision = tables_->issuers.at("sso")->revision;
+    change.grants = {prng_.below(2)};
+    submit(member, ChangeAccess{change}, {});
+}
+
 void AccessWorkload::act_on_credentials(Member& member) {
+    if (member.core().machine().globals().level >= people_level && prng_.chance(25))
+        return act_on_people(member);
     const std::uint64_t dice = prng_.below(100);
     if (tables_->issuers.empty() || dice < 15) {
         const ChangeAccess command{.change = issuer_change(), .now = prng_.chance(30)};

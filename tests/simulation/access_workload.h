@@ -29,6 +29,7 @@ public:
 
 private:
     void act(Member& member);
+    void act_on_people(Member& member);
     void act_on_credentials(Member& member);
     statemachine::ChangeAccess change();
     statemachine::AccessChange issuer_change();

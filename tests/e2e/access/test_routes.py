@@ -20,8 +20,10 @@ def test_every_member_denies_every_route_without_writing_to_the_replicated_log(r
         nobody = cluster.enrol('nobody')
         operations = guarded_operations(cluster.root, cluster.root.open_session())
         before = cluster.status(cluster.members[0])['applied']
+        # Any identity may revoke its own tokens, and gets 404 for the others.
+        not_its_own = [each for each in operations if each.name != 'revokeToken']
         for member in cluster.members:
-            expect_all_refused(operations, nobody.at(member), 403)
+            expect_all_refused(not_its_own, nobody.at(member), 403)
             expect_all_refused(operations, Caller(member), 403)
             for token in 'wrong', nobody.token[:-4] + '0000':
                 expect_all_refused(operations, Caller(member, token), 401)

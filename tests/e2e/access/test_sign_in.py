@@ -138,6 +138,9 @@ def test_the_manual_prints_what_it_shows(run: Run) -> None:
             kubernetes.write_jwt(shell.work / file, {
                 'sub': f'system:serviceaccount:{namespace}:{account}',
                 'kubernetes.io': {'namespace': namespace, 'serviceaccount': {'name': account}}})
+        sso = JwtIssuer(cluster.folder, 'https://sso.example.com')
+        sso.write_jwks(shell.work / 'sso-jwks.json')
+        sso.write_jwt(shell.work / 'alice.jwt', {'email': 'alice@example.com', 'groups': ['payments']})
         shell.run(f'export GAVEL_ENDPOINTS=unix:{socket_of(cluster.members[0])}')
         steps = examples('docs/sign-in.md')
         with KeyServer(kubernetes) as server:
@@ -147,5 +150,5 @@ def test_the_manual_prints_what_it_shows(run: Run) -> None:
                 step.command = step.command.replace('https://k8s.example:6443', server.url)
                 # No member may contact a real issuer.
                 if '--issuer' in step.command or '--keys-url' in step.command:
-                    assert f'--keys-url {server.url}/' in step.command
+                    assert f'--keys-url {server.url}/' in step.command or '--keys ' in step.command
             shell.follow(steps)

@@ -24,5 +24,6 @@ def test_every_route_refuses_while_the_volumes_are_full(run: Run) -> None:
             assert cluster.root.at(member).ask('GET', 'access').ok
             member.fill_volume()
         for member in cluster.members:
-            expect_all_refused(operations, nobody.at(member), 403)
+            expect_all_refused([each for each in operations if each.name != 'revokeToken'],
+                               nobody.at(member), 403)
             expect_all_refused(operations, app.at(member), 401)

@@ -125,6 +125,9 @@ TEST(EntryCodec, RefusesTextBeyondItsLimit) {
     EXPECT_TRUE(refused(Transact{.author = label}));
     EXPECT_FALSE(refused(SetSchema{.text = std::string(schema_bytes_max, 't')}));
     EXPECT_TRUE(refused(SetSchema{.text = std::string(schema_bytes_max + 1, 't')}));
+    const std::string longest(extended_schema_bytes_max, 't');
+    EXPECT_FALSE(refused(SetSchema{.text = longest, .is_extended = true}));
+    EXPECT_TRUE(refused(SetSchema{.text = longest + 't', .is_extended = true}));
 
     Entry entry = entry_sample(EndSession{1});
     entry.idempotency->key = std::string(idempotency_key_bytes_max + 1, 'i');
@@ -153,6 +156,10 @@ TEST(EntryCodec, HoldsIssuersAndSignInsToTheirLimits) {
             with_rule({.claims = {{.claim = field}}}),
             with_rule({.claims = {{.pattern = field}}}),
             with_rule({.identity = field}),
+            SetIssuer{{.name = "n", .name_claim = field}},
+            SetIssuer{{.name = "n",
+                       .grants = std::vector(grants_per_issuer_max + more, PolicyGrant{{}, "p"})}},
+            SetIssuer{{.name = "n", .grants = {{.policy = name}}}},
             RemoveIssuer{name},
             SignIn{1, text(token_digest_bytes), "i", {"n", "s", digest}},
             SignIn{1, digest, name, {"n", "s", digest}},
@@ -171,9 +178,15 @@ TEST(EntryCodec, HoldsIssuersAndSignInsToTheirLimits) {
 TEST(EntryCodec, FitsTheLargestIssuerIntoOneCommand) {
     const std::string text(issuer_text_bytes_max, 'x');
     const ClaimRule rule{std::vector<ClaimPattern>(claims_per_rule_max, {text, text}), text};
-    const Issuer issuer{std::string(access_name_bytes_max, 'n'), text, text,
-                        std::string(issuer_keys_bytes_max, 'k'),
-                        std::vector<ClaimRule>(rules_per_issuer_max, rule)};
+    Issuer issuer{std::string(access_name_bytes_max, 'n'), text, text,
+                  std::string(issuer_keys_bytes_max, 'k'),
+                  std::vector<ClaimRule>(rules_per_issuer_max, rule)};
+    const std::string part(grant_bytes_max / claims_per_rule_max / 2, 'x');
+    issuer.grants.assign(
+        grants_per_issuer_max,
+        {std::vector<ClaimPattern>(claims_per_rule_max, {part, part}), issuer.name});
+    issuer.keys_url = issuer.name_claim = text;
+    issuer.keys_ca.assign(issuer_ca_bytes_max, 'c');
 
     EXPECT_LE(encode(entry_sample(ChangeAccess{SetIssuer{issuer}})).size(), command_bytes_max);
 }

@@ -1,4 +1,4 @@
-// These functions of Chance choose callers and changes of access control (levels 3 and 8).
+// These functions of Chance choose callers and changes of access control (levels 3, 8 and 9).
 
 #include <array>
 #include <iterator>
@@ -77,6 +77,24 @@ void extend_access_change(Prng& prng, const AccessState& access, AccessChange& c
     }
 }
 
+// Adds what level 9 allows to a change.
+void extend_with_people(Prng& prng, AccessChange& change) {
+    if (auto* set = std::get_if<SetIssuer>(&change); set != nullptr && prng.chance(80)) {
+        for (const char* group : {"a", "b", "c"}) {
+            const char* policy = prng.chance(80) ? "everything" : "p0";
+            if (prng.chance(80)) set->issuer.grants.push_back({{{"groups", group}}, policy});
+        }
+        if (prng.chance(10)) set->issuer.name_claim = "email";
+    } else if (auto* sign_in = std::get_if<SignIn>(&change);
+               sign_in != nullptr && prng.chance(60)) {
+        if (prng.chance(90)) sign_in->identity.insert(0, sign_in->origin.issuer + ':');
+        if (prng.chance(10)) sign_in->origin.subject = "other";
+        sign_in->grants = {prng.below(2)};
+        if (prng.chance(30)) sign_in->grants.push_back(2);
+        sign_in->issued_at = static_cast<TimeMs>(prng.below(3));
+    }
+}
+
 }  // namespace
 
 void Chance::add_level_3(const Machine& machine, Entry& entry) {
@@ -94,6 +112,10 @@ void Chance::add_level_3(const Machine& machine, Entry& entry) {
         if (machine.globals().level >= tenant_level)
             extend_access_change(prng_, *machine.access(),
                                  std::get<ChangeAccess>(entry.command).change);
+        if (machine.globals().level >= people_level)
+            extend_with_people(prng_, std::get<ChangeAccess>(entry.command).change);
+    } else if (machine.globals().level >= people_level && percent(1)) {
+        entry.command = ChangeAccess{.change = RemoveOwnToken{prng_.below(16)}, .now = percent(25)};
     } else if (machine.globals().level >= tenant_level && percent(3)) {
         RotateToken rotation{.id = prng_.below(16), .digest = std::string(token_digest_bytes, 'd')};
         if (percent(70)) rotation.grace = static_cast<DurationMs>(prng_.between(1, 3'000));

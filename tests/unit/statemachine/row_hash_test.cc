@@ -257,6 +257,19 @@ TEST(RowHash, DependsOnEachFieldOfARequestAndItsOutcome) {
              outcome(PrefixDeleted{1}),
              outcome(PartlyDeleted{0}),
              outcome(PartlyDeleted{1}),
+             outcome(TreeApplied{}),
+             outcome(TreeApplied{.created = 1}),
+             outcome(TreeApplied{.changed = 1}),
+             outcome(TreeApplied{.deleted = 1}),
+             outcome(TreeApplied{.unchanged = 1}),
+             outcome(TagSet{}),
+             outcome(TagSet{.revision = 1}),
+             outcome(TagSet{.keys = 1}),
+             outcome(TagSet{.bytes = 1}),
+             outcome(TagSet{.set_at = 1}),
+             outcome(TagRefused{}),
+             outcome(TagRefused{.name = "a"}),
+             outcome(TagRefused{.prefix = "a"}),
              outcome(TooMuch{TooMuch::What::keys_deleted}),
              outcome(TooMuch{TooMuch::What::bytes_got}),
              outcome(RolledBack{0, 0}),
@@ -291,7 +304,8 @@ TEST(RowHash, DependsOnEachFieldOfASchema) {
     expect_told_apart<Schema>({},
                               {[](Schema& s) { s.prefix = "x"; }, [](Schema& s) { s.text = "x"; },
                                [](Schema& s) { s.author = "x"; }, [](Schema& s) { s.revision = 1; },
-                               [](Schema& s) { s.set_at = 1; }});
+                               [](Schema& s) { s.set_at = 1; },
+                               [](Schema& s) { s.is_extended = true; }});
 }
 
 TEST(RowHash, DependsOnEachFieldOfAQuota) {
@@ -344,6 +358,22 @@ TEST(RowHash, DependsOnEachFieldOfAnIssuerAndOfATokensOrigin) {
          [](AccessToken& t) { t.origin = SignInOrigin{.subject = "x"}; },
          [](AccessToken& t) { t.origin = SignInOrigin{.jwt_digest = "x"}; },
          [](AccessToken& t) { t.replaces = 1; }});
+}
+
+TEST(RowHash, DependsOnEachFieldOfAGrantAndOfAPerson) {
+    expect_told_apart<Issuer>(
+        {.grants = {{.claims = {{}}}}},
+        {[](Issuer& i) { i.grants.clear(); }, [](Issuer& i) { i.grants[0].policy = "x"; },
+         [](Issuer& i) { i.grants[0].claims[0].claim = "x"; },
+         [](Issuer& i) { i.grants[0].claims[0].pattern = "x"; },
+         [](Issuer& i) { i.name_claim = "x"; }});
+    expect_told_apart<Identity>({.person = Person{}},
+                                {[](Identity& i) { i.person.reset(); },
+                                 [](Identity& i) { i.person = Person{.issuer = "x"}; },
+                                 [](Identity& i) { i.person = Person{.subject = "x"}; },
+                                 [](Identity& i) { i.person = Person{.grants = {0}}; },
+                                 [](Identity& i) { i.person = Person{.issued_at = 1}; },
+                                 [](Identity& i) { i.person = Person{.expires_at = 1}; }});
 }
 
 TEST(StateHash, DependsOnEverythingThatBelongsToNoRow) {
