@@ -707,6 +707,7 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -818,7 +819,7 @@ paths:
           The value, up to 1 MiB. It is stored with its Content-Type, which may be any type, including
           `application/json`. With a missing type, `*/*` or `application/x-www-form-urlencoded`, an existing key
           keeps its type and the value must be valid for it. Without a type, a new key gets
-          `application/json` under a schema, and otherwise `application/octet-stream`. A
+          `application/octet-stream`, or under a schema YAML or TOML by its name, and else JSON. A
           Content-Encoding is rejected.
         content:
           # Text comes first and JSON is not listed, or generated clients would send a Blob as `{}`.
@@ -946,11 +947,11 @@ paths:
         - name: from
           in: query
           description: Compare the key at this revision with the key at `to`. The response is not paginated.
-          schema: {$ref: '#/components/schemas/Revision'}
+          schema: {$ref: '#/components/schemas/PointText'}
         - name: to
           in: query
           description: With `from`, the revision to compare with; the default is the current one. It may be lower than `from`.
-          schema: {$ref: '#/components/schemas/Revision'}
+          schema: {$ref: '#/components/schemas/PointText'}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Values'
@@ -1012,6 +1013,372 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/revision:
+    get:
+      tags: [config]
+      operationId: getRevision
+      x-needs: '`read` on the key or within the prefix, and `history` for a time before `read` was granted.'
+      summary: Resolve a time, an age or a tag to a revision.
+      description: >-
+        A time that the history cannot resolve for certain gets 410 `compacted`. Times need format level 9.
+      parameters:
+        - name: at
+          in: query
+          description: The point to resolve.
+          required: true
+          schema: {$ref: '#/components/schemas/PointText'}
+        - name: prefix
+          in: query
+          description: The prefix that the point is meant for. The default is all keys.
+          schema: {type: string, maxLength: 2048}
+        - name: key
+          in: query
+          description: The key that the point is meant for, in place of `prefix`.
+          schema: {$ref: '#/components/schemas/KeyName'}
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+      responses:
+        '200':
+          description: The revision.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ResolvedPoint'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/log:
+    get:
+      tags: [config]
+      operationId: getLog
+      x-needs: '`read` on the whole prefix. Without `history`, the log begins when `read` was granted.'
+      summary: List the revisions that changed keys with a prefix, newest first.
+      description: >-
+        It needs format level 9. On later pages, the cursor takes the place of `since` and `until`.
+      parameters:
+        - $ref: '#/components/parameters/KeyPrefix'
+        - name: since
+          in: query
+          description: List the changes after this point. It may be older than the history.
+          schema: {$ref: '#/components/schemas/PointText'}
+        - name: until
+          in: query
+          description: List the changes up to this point. The default is now.
+          schema: {$ref: '#/components/schemas/PointText'}
+        - name: identity
+          in: query
+          description: List only the changes by this identity.
+          schema: {$ref: '#/components/schemas/IdentityName'}
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/CursorInQuery'
+      responses:
+        '200':
+          description: One page of revisions.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Log'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/diff:
+    get:
+      tags: [config]
+      operationId: getDiff
+      x-needs: '`read` on the whole prefix, and `history` for a revision before `read` was granted.'
+      summary: List the keys with a prefix that differ between two points.
+      description: >-
+        Keys differ in their bytes or their content type. Ephemeral keys are left out. On later pages, the
+        cursor takes the place of `from` and `to`.
+      parameters:
+        - $ref: '#/components/parameters/KeyPrefix'
+        - name: from
+          in: query
+          description: The first point.
+          required: true
+          schema: {$ref: '#/components/schemas/PointText'}
+        - name: to
+          in: query
+          description: The second point, which may be the earlier one. The default is now.
+          schema: {$ref: '#/components/schemas/PointText'}
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/CursorInQuery'
+      responses:
+        '200':
+          description: One page of keys, by name.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PrefixDiff'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/deleted:
+    get:
+      tags: [config]
+      operationId: listDeletedKeys
+      x-needs: '`read` on the whole prefix. Without `history`, only deletions since `read` was granted are listed.'
+      summary: List the deleted keys that the history remembers.
+      description: >-
+        To restore a key, roll it back to the revision before its deletion. Ephemeral keys are left out.
+      parameters:
+        - $ref: '#/components/parameters/KeyPrefix'
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/CursorInQuery'
+      responses:
+        '200':
+          description: One page of keys, by name.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeletedKeys'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/apply:
+    post:
+      tags: [config]
+      operationId: applyTree
+      x-needs: '`read` and `write` on the prefix.'
+      summary: Write the differences between a tree of values and a prefix, at one revision.
+      description: >-
+        The tree may have 10,000 keys and 16 MiB of values, and the body 32 MiB. Every value must match its schema.
+        The request is refused if one rollback could not undo it. This needs format level 9.
+      parameters:
+        - name: dry_run
+          in: query
+          description: Report the changes without making them, or fail as the real request would.
+          allowEmptyValue: true
+          schema: {type: boolean, default: false}
+        - $ref: '#/components/parameters/GavelLock'
+        - $ref: '#/components/parameters/IfLocksHeld'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Tree'}
+            example: {prefix: app/, prune: true, keys: [{key: motd, value: Hello}]}
+      responses:
+        '200':
+          description: The tree is applied. For a dry run, the changes that it would make.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TreeApplied'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/tags:
+    get:
+      tags: [config]
+      operationId: listTags
+      x-needs: '`read` on some keys. It lists the tags whose whole prefix the caller may read.'
+      summary: List tags, newest revision first.
+      parameters:
+        - name: prefix
+          in: query
+          description: List only the tags that cover this prefix or lie below it.
+          allowEmptyValue: true
+          schema: {type: string, maxLength: 2048}
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+      responses:
+        '200':
+          description: The tags.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TagList'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/tags/{name}:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the tag.
+        schema: {$ref: '#/components/schemas/TagName'}
+    put:
+      tags: [config]
+      operationId: setTag
+      x-needs: '`read` and `write` on the prefix.'
+      summary: Name a state of a prefix, and keep its values.
+      description: >-
+        A tag keeps at most 10,000 keys and 16 MiB, which count against the quotas of their prefixes. This needs
+        format level 9.
+      parameters:
+        - name: prefix
+          in: query
+          required: true
+          description: The prefix that the tag belongs to.
+          schema: {$ref: '#/components/schemas/TreeName'}
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/Author'
+        - $ref: '#/components/parameters/Reason'
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                revision:
+                  description: The state to name. The default is the current one.
+                  allOf: [{$ref: '#/components/schemas/Point'}]
+                replace: {description: Move the tag if it exists., type: boolean, default: false}
+      responses:
+        '200':
+          description: The tag.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Tag'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    delete:
+      tags: [config]
+      operationId: removeTag
+      x-needs: '`read` and `write` on the prefix.'
+      summary: Delete a tag, and the values that it keeps.
+      parameters:
+        - name: prefix
+          in: query
+          required: true
+          description: The prefix that the tag belongs to.
+          schema: {$ref: '#/components/schemas/TreeName'}
+        - $ref: '#/components/parameters/IdempotencyKey'
+      responses:
+        '200':
+          description: The tag is deleted.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TagRemoved'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
@@ -1252,7 +1619,7 @@ paths:
           schema: {type: boolean, default: false}
       requestBody:
         required: true
-        description: A JSON Schema of draft-07 or 2020-12, at most 64 KiB.
+        description: A JSON Schema of a draft from 04 to 2020-12, at most 1 MiB.
         content:
           application/schema+json: {schema: {}}
       responses:
@@ -1268,7 +1635,7 @@ paths:
             application/json:
               schema:
                 oneOf:
-                  - $ref: '#/components/schemas/RuleSet'
+                  - $ref: '#/components/schemas/SchemaSet'
                   - $ref: '#/components/schemas/SchemaChecked'
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -1545,6 +1912,8 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
@@ -1601,6 +1970,8 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -1651,6 +2022,8 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
@@ -2343,7 +2716,7 @@ paths:
         - name: identity
           in: query
           description: The identity to check. The default is the caller.
-          schema: {$ref: '#/components/schemas/AccessName'}
+          schema: {$ref: '#/components/schemas/IdentityName'}
         - name: realm
           in: query
           description: The type of resource.
@@ -2573,7 +2946,11 @@ paths:
 
   /v1/access/identities/{name}:
     parameters:
-      - $ref: '#/components/parameters/AccessNameInPath'
+      - name: name
+        in: path
+        required: true
+        description: The name of the identity. That of a person cannot be set.
+        schema: {$ref: '#/components/schemas/IdentityName'}
     get:
       tags: [access]
       operationId: getIdentity
@@ -2701,13 +3078,16 @@ paths:
     get:
       tags: [access]
       operationId: listTokens
-      x-needs: Administrator rights.
+      x-needs: Administrator rights, unless the caller lists its own tokens.
       summary: List access tokens and join tokens, by id.
+      description: >-
+        A caller that is no administrator sees the tokens of its identity. If it has signed in with a JWT, it sees
+        only those of the same issuer and subject.
       parameters:
         - name: identity
           in: query
           description: List only the access tokens of this identity.
-          schema: {$ref: '#/components/schemas/AccessName'}
+          schema: {$ref: '#/components/schemas/IdentityName'}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
@@ -2729,6 +3109,7 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -2792,8 +3173,11 @@ paths:
     delete:
       tags: [access]
       operationId: revokeToken
-      x-needs: Administrator rights.
+      x-needs: Administrator rights, unless the caller revokes one of its own tokens.
       summary: Revoke an access token or a join token.
+      description: >-
+        From format level 9, a caller that is no administrator can revoke the tokens that it can list. Any other
+        token gets 404, and so does a retry of a request that has succeeded.
       parameters:
         - $ref: '#/components/parameters/Now'
         - $ref: '#/components/parameters/AskFirstOfAccess'
@@ -2818,6 +3202,7 @@ paths:
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -3435,7 +3820,7 @@ components:
       name: name
       in: path
       required: true
-      description: The name of the policy, identity or issuer.
+      description: The name of the policy or issuer.
       schema: {$ref: '#/components/schemas/AccessName'}
     Now:
       name: now
@@ -3588,10 +3973,10 @@ components:
       name: revision
       in: query
       description: >-
-        Read at this revision. The result is exact, or the request fails with 410 `compacted` or 409
-        `future-revision`. In a list it must match the cursor's revision. For a single key it cannot be
+        Read at this revision, time or tag. The result is exact, or the request fails with 410 `compacted` or 409
+        `future-revision`. In a list, a number must match the cursor's revision. For a single key it cannot be
         combined with `wait`.
-      schema: {$ref: '#/components/schemas/Revision'}
+      schema: {$ref: '#/components/schemas/PointText'}
     Values:
       name: values
       in: query
@@ -3684,7 +4069,11 @@ components:
       description: >-
         Start after this position, waiting for the member to reach it if necessary. By default the watch
         starts now. A bare revision refers to this cluster. A position from another cluster gets 410.
-      schema: {$ref: '#/components/schemas/Position'}
+        A watch of one prefix or key also accepts a time, an age or a tag.
+      schema:
+        anyOf:
+          - {$ref: '#/components/schemas/Position'}
+          - {$ref: '#/components/schemas/PointText'}
     Snapshot:
       name: snapshot
       in: query
@@ -3833,6 +4222,18 @@ components:
     Slot: {description: 'A position in the replicated log. It may hold several commands, so it is not a revision.', type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     Token: {description: The fencing token of a grant., type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     Cursor: {description: An opaque value from the previous page., type: string}
+    Point:
+      description: A revision, or its equivalent as a time, an age or a tag.
+      oneOf:
+        - {$ref: '#/components/schemas/Revision'}
+        - {$ref: '#/components/schemas/PointText'}
+    PointText:
+      description: >-
+        A revision, a time (RFC 3339), an age such as `12h` or `2d`, or the name of a tag that covers the key or
+        prefix. An unknown tag gets 404, and a time in the future 400.
+      type: string
+      pattern: '^([0-9][0-9A-Za-z:.+-]*|[A-Za-z][A-Za-z0-9._-]{0,62})$'
+      examples: ['35', '2027-01-08T22:00:00Z', 12h, release-7]
     Position:
       description: A revision, optionally followed by the id of a cluster's history. A bare revision refers to this cluster.
       type: string
@@ -4145,6 +4546,67 @@ components:
         session:
           description: The session that holds the key.
           allOf: [{$ref: '#/components/schemas/SessionId'}]
+    ResolvedPoint:
+      type: object
+      required: [revision]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+    ChangedKey:
+      type: object
+      required: [key, kind]
+      properties:
+        key: {$ref: '#/components/schemas/KeyName'}
+        kind: {type: string, enum: [created, changed, deleted]}
+    Log:
+      type: object
+      required: [revision, since_revision, until_revision, complete, complete_from, revisions]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        since_revision: {$ref: '#/components/schemas/Revision'}
+        until_revision: {$ref: '#/components/schemas/Revision'}
+        complete: {description: No change after `since` has been discarded or is hidden from the caller. The last page decides., type: boolean}
+        complete_from:
+          description: No change after this revision is missing. Earlier ones are listed as far as they are retained.
+          allOf: [{$ref: '#/components/schemas/Revision'}]
+        revisions: {type: array, items: {$ref: '#/components/schemas/LoggedRevision'}}
+        next_cursor: {$ref: '#/components/schemas/Cursor'}
+    LoggedRevision:
+      type: object
+      required: [revision, time, puts, deletes, changes]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        time: {type: string, format: date-time}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
+        author: {type: string}
+        reason: {type: string}
+        puts: {type: integer}
+        deletes: {type: integer}
+        changes: {description: The first 100 changes., type: array, items: {$ref: '#/components/schemas/ChangedKey'}}
+    PrefixDiff:
+      type: object
+      required: [from_revision, to_revision, changes]
+      properties:
+        from_revision: {$ref: '#/components/schemas/Revision'}
+        to_revision: {$ref: '#/components/schemas/Revision'}
+        changes: {type: array, items: {$ref: '#/components/schemas/ChangedKey'}}
+        next_cursor: {$ref: '#/components/schemas/Cursor'}
+    DeletedKeys:
+      type: object
+      required: [revision, keys]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        keys: {type: array, items: {$ref: '#/components/schemas/DeletedKey'}}
+        next_cursor: {$ref: '#/components/schemas/Cursor'}
+    DeletedKey:
+      type: object
+      required: [key, revision, time]
+      properties:
+        key: {$ref: '#/components/schemas/KeyName'}
+        revision: {$ref: '#/components/schemas/Revision'}
+        time: {type: string, format: date-time}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
+        author: {type: string}
+        reason: {type: string}
     KeyHistory:
       type: object
       required: [key, revision, oldest_revision, changes]
@@ -4193,9 +4655,9 @@ components:
           items: {type: object, additionalProperties: true}
     IfAsAt:
       description: >-
-        Roll back only if the keys are unchanged since this revision, such as that of a dry run; otherwise
+        Write only if the keys are unchanged since this revision, such as that of a dry run; otherwise
         412. Ephemeral keys are ignored.
-      allOf: [{$ref: '#/components/schemas/Revision'}]
+      allOf: [{$ref: '#/components/schemas/Point'}]
 
     RollBack:
       description: Give the reason either here or in Gavel-Reason, not in both.
@@ -4205,7 +4667,7 @@ components:
           required: [key, to_revision]
           properties:
             key: {$ref: '#/components/schemas/KeyName'}
-            to_revision: {$ref: '#/components/schemas/Revision'}
+            to_revision: {$ref: '#/components/schemas/Point'}
             if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
         - type: object
@@ -4214,7 +4676,7 @@ components:
           properties:
             prefix: {type: string, minLength: 1, maxLength: 2048}
             except: {$ref: '#/components/schemas/RollBackExceptions'}
-            to_revision: {$ref: '#/components/schemas/Revision'}
+            to_revision: {$ref: '#/components/schemas/Point'}
             if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
         - type: object
@@ -4223,9 +4685,91 @@ components:
           properties:
             all: {description: Roll back every key of the cluster., type: boolean, const: true}
             except: {$ref: '#/components/schemas/RollBackExceptions'}
-            to_revision: {$ref: '#/components/schemas/Revision'}
+            to_revision: {$ref: '#/components/schemas/Point'}
             if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
+    TreeName: {description: A key name and a slash., type: string, maxLength: 2048, pattern: '^([^/]+/)+$'}
+    Tree:
+      type: object
+      additionalProperties: false
+      required: [prefix, keys]
+      properties:
+        prefix: {$ref: '#/components/schemas/TreeName'}
+        keys:
+          type: array
+          maxItems: 10000
+          items:
+            type: object
+            additionalProperties: false
+            required: [key, value]
+            properties:
+              key:
+                description: The name after the prefix. Each may occur once.
+                allOf: [{$ref: '#/components/schemas/KeyName'}]
+              value: {description: 'The exact bytes, also of JSON.', type: string}
+              encoding: {type: string, enum: [base64]}
+              content_type:
+                description: >-
+                  By default, a name that ends in `.json`, `.yaml`, `.yml` or `.toml` gives the type. Otherwise an
+                  existing key keeps its type, and a new one is text or bytes.
+                type: string
+                maxLength: 256
+        prune:
+          description: Delete the other permanent keys with the prefix. `keys` must then not be empty.
+          type: boolean
+          default: false
+        if_as_at: {$ref: '#/components/schemas/IfAsAt'}
+    TreeApplied:
+      type: object
+      required: [revision, previous_revision, created, changed, deleted, unchanged]
+      properties:
+        dry_run: {type: boolean, const: true}
+        revision:
+          description: The revision of the changes or, if there are none or in a dry run, the one that was compared.
+          allOf: [{$ref: '#/components/schemas/Revision'}]
+        previous_revision:
+          description: A rollback of the prefix to this revision undoes the changes.
+          allOf: [{$ref: '#/components/schemas/Revision'}]
+        created: {type: integer}
+        changed: {type: integer}
+        deleted: {type: integer}
+        unchanged: {type: integer}
+        changes:
+          description: All changes, by key. The response to a retry may lack them.
+          type: array
+          items:
+            type: object
+            required: [key, kind]
+            properties:
+              key: {type: string}
+              kind: {type: string, enum: [created, changed, deleted]}
+    TagName: {type: string, pattern: '^[A-Za-z][A-Za-z0-9._-]{0,62}$'}
+    Tag:
+      type: object
+      required: [name, prefix, revision, keys, bytes, time]
+      properties:
+        name: {$ref: '#/components/schemas/TagName'}
+        prefix: {$ref: '#/components/schemas/TreeName'}
+        revision: {$ref: '#/components/schemas/Revision'}
+        keys: {type: integer}
+        bytes: {description: The size of the names and values that it keeps., type: integer}
+        time: {description: When the tag was set., type: string, format: date-time}
+        identity: {type: string}
+        author: {type: string}
+        reason: {type: string}
+    TagList:
+      type: object
+      required: [revision, tags]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        tags:
+          type: array
+          items: {$ref: '#/components/schemas/Tag'}
+    TagRemoved:
+      type: object
+      required: [revision]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
     RollBackExceptions:
       description: Keys, or trees such as `app/cache/`, that the rollback leaves alone. Each must match a key. This needs format level 9.
       type: array
@@ -4443,11 +4987,23 @@ components:
         properties:
           key: {$ref: '#/components/schemas/KeyName'}
           violations: {$ref: '#/components/schemas/Violations'}
+    NotEnforced:
+      description: The keywords and formats of the schema that have no effect, described for people.
+      type: array
+      items: {type: string}
+    SchemaSet:
+      type: object
+      required: [prefix, revision]
+      properties:
+        prefix: {$ref: '#/components/schemas/RulePrefix'}
+        revision: {$ref: '#/components/schemas/Revision'}
+        not_enforced: {$ref: '#/components/schemas/NotEnforced'}
     SchemaChecked:
       type: object
       required: [prefix, keys_checked, complete, conflicts]
       properties:
         prefix: {type: string}
+        not_enforced: {$ref: '#/components/schemas/NotEnforced'}
         keys_checked: {type: integer}
         complete: {description: Whether every key was checked., type: boolean}
         conflicts: {$ref: '#/components/schemas/Conflicts'}
@@ -5036,6 +5592,11 @@ components:
               begins: {type: string, format: date-time}
               used_by: {description: 'This member, if that CA issued its certificate, and up to 16 clients that presented a certificate from that CA in the last ten minutes.', type: array, items: {type: string}}
     AccessName: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,62}$'}
+    IdentityName:
+      description: A person who has signed in by the grants of an issuer has the name `ISSUER:NAME`.
+      type: string
+      maxLength: 63
+      pattern: "^[a-z0-9][a-z0-9._-]{0,62}(:[A-Za-z0-9._@+|'~-]{1,61})?$"
     ByIdentity: {description: The authenticated identity that made the change. Omitted for anonymous clients and for the cluster itself., type: string}
     Verb: {type: string, enum: [read, write, acquire, break, quota, schema, history, backup]}
     Rule:
@@ -5138,10 +5699,12 @@ components:
       type: object
       required: [name, policies, certificates, limits, revision]
       properties:
-        name: {$ref: '#/components/schemas/AccessName'}
+        name: {$ref: '#/components/schemas/IdentityName'}
         policies: {type: array, items: {$ref: '#/components/schemas/AccessName'}}
         certificates: {type: array, items: {type: string}}
         limits: {$ref: '#/components/schemas/IdentityLimits'}
+        issuer: {description: 'For a person, the name of the issuer.', type: string}
+        subject: {description: 'For a person, the `sub` claim of the JWT.', type: string}
         effective_limits: {$ref: '#/components/schemas/EffectiveLimits'}
         usage: {$ref: '#/components/schemas/IdentityUsage'}
         revision: {$ref: '#/components/schemas/Revision'}
@@ -5183,7 +5746,7 @@ components:
       required: [id, note, created_at]
       properties:
         id: {$ref: '#/components/schemas/TokenId'}
-        identity: {$ref: '#/components/schemas/AccessName'}
+        identity: {$ref: '#/components/schemas/IdentityName'}
         invites: {description: 'For a join token, the name of the joining member.', type: string}
         note: {type: string}
         created_at: {type: string, format: date-time}
@@ -5211,7 +5774,7 @@ components:
       properties:
         token: {description: 'The secret to send in `Authorization: Bearer`.', type: string}
         id: {$ref: '#/components/schemas/TokenId'}
-        identity: {$ref: '#/components/schemas/AccessName'}
+        identity: {$ref: '#/components/schemas/IdentityName'}
         expires_in: {$ref: '#/components/schemas/Duration'}
         revision: {$ref: '#/components/schemas/Revision'}
     KeySet:
@@ -5231,10 +5794,22 @@ components:
           type: object
           additionalProperties: {type: string}
         identity: {description: 'The name of an identity, in which `${CLAIM}` stands for the value of that claim.', type: string}
-    IssuerToSet:
+    PolicyGrant:
+      description: Gives a policy to each person whose JWT matches all the claims.
       type: object
       additionalProperties: false
-      required: [issuer, audience, rules]
+      required: [claims, policy]
+      properties:
+        claims:
+          description: 1 to 8 patterns as in a rule, of at most 1,024 bytes together.
+          type: object
+          additionalProperties: {type: string}
+        policy: {$ref: '#/components/schemas/AccessName'}
+    IssuerToSet:
+      description: An issuer needs at least one rule or grant.
+      type: object
+      additionalProperties: false
+      required: [issuer, audience]
       properties:
         name: {description: Must match the name in the path., type: string}
         issuer: {description: The value of the `iss` claim., type: string, minLength: 1, maxLength: 512}
@@ -5248,7 +5823,13 @@ components:
           type: string
           maxLength: 512
         keys_ca: {description: 'The PEM certificates to trust for `keys_url`, instead of the system''s CAs.', type: string, maxLength: 16384}
-        rules: {description: The first rule that matches decides., type: array, minItems: 1, maxItems: 64, items: {$ref: '#/components/schemas/ClaimRule'}}
+        rules: {description: The first rule that matches decides., type: array, maxItems: 64, items: {$ref: '#/components/schemas/ClaimRule'}}
+        grants:
+          description: A JWT that matches no rule signs in as a person, with the policies of all grants that it matches. Needs format level 9.
+          type: array
+          maxItems: 256
+          items: {$ref: '#/components/schemas/PolicyGrant'}
+        name_claim: {description: 'The name or JSON Pointer of the claim that names a person. The default is `sub`.', type: string, minLength: 1, maxLength: 512}
         token_ttl:
           description: The lifetime of the issued access tokens, from 1s to 24h. The default is 15m.
           allOf: [{$ref: '#/components/schemas/Duration'}]
@@ -5264,6 +5845,8 @@ components:
         keys_url: {type: string}
         keys_ca: {type: string}
         rules: {type: array, items: {$ref: '#/components/schemas/ClaimRule'}}
+        grants: {type: array, items: {$ref: '#/components/schemas/PolicyGrant'}}
+        name_claim: {type: string}
         token_ttl: {$ref: '#/components/schemas/Duration'}
         revision: {$ref: '#/components/schemas/Revision'}
     IssuerList:
