@@ -98,6 +98,8 @@ Inputs extreme_values() {
 
 void validate_by_schema(std::string_view input) {
     const std::string_view text = take_until(input, zero);
+    const auto basic = api::JsonSchema::compile(text, api::JsonSchema::Dialect::basic);
+    if (!basic) demand(valid_utf8(basic.error().why), "a refusal is a text");
     const auto schema = api::JsonSchema::compile(text);
     if (!schema) return demand(valid_utf8(schema.error().why), "a refusal is a text");
     if (!api::is_json(input)) return;
@@ -126,7 +128,11 @@ Inputs some_schemas() {
                 "[[],[[]],1]"),
         pair_of(R"({"if":{"minLength":2},"then":{"pattern":"a+"},"else":{"oneOf":[true,false]},)"
                 R"("prefixItems":[{}],"contains":{},"propertyNames":{"maxLength":1}})",
-                R"("aä")")};
+                R"("aä")"),
+        pair_of(R"({"$id":"http://a/b/c","$ref":"../d#e","unevaluatedProperties":{"format":"uri"},)"
+                R"("$defs":{"d":{"$id":"/d","$anchor":"e","anyOf":[{"properties":{"t":)"
+                R"({"format":"date-time"},"m":{"format":"email"}}}],"unevaluatedItems":false}}})",
+                R"({"t":"2016-12-31T23:59:60Z","m":"a@[IPv6:::1]","u":"a://u@[::1]:1/%20?q#f"})")};
 }
 
 Inputs extreme_schemas() {
@@ -143,17 +149,19 @@ Inputs extreme_schemas() {
 void find_pattern(std::string_view input) {
     const std::string text(take_until(input, zero));
     if (!valid_utf8(text) || !valid_utf8(input)) return;
-    const auto pattern = api::Pattern::compile(text);
+    constexpr auto syntax = api::Pattern::Syntax::extended;
+    const auto pattern = api::Pattern::compile(text, syntax);
     if (!pattern) return demand(valid_utf8(pattern.error().why), "a refusal is a text");
     const bool is_found = pattern->is_found_in(input);
-    if (const auto same = api::Pattern::compile("(?:" + text + "){1}|" + text)) {
+    if (const auto same = api::Pattern::compile("(?:" + text + "){1}|" + text, syntax)) {
         demand(same->is_found_in(input) == is_found, "a pattern means the same in a group");
     }
 }
 
 Inputs some_patterns() {
     return {pair_of(R"(^[a-z][\w.-]{0,8}(?:/\d+)*$)", "ab.c/12/3"),
-            pair_of(R"(\b(ä|\u00f6|[^\s\x41])+?\B.)", "x äö y")};
+            pair_of(R"(\b(ä|\u00f6|[^\s\x41])+?\B.)", "x äö y"),
+            pair_of(R"(^(?!ab$)(?<n>.(?<=[aä](?=b)))+{x})", "äb{x}")};
 }
 
 Inputs extreme_patterns() {

@@ -268,8 +268,7 @@ TEST(JsonSchema, IsNotBroughtDownByWhatIsMeantTo) {
 
     EXPECT_THAT(schema_refusal(nested(100, R"({"not":)", "}", "{}")), HasSubstr("levels"));
     EXPECT_THAT(judged("{}", nested(500, "[", "]", "")).at(0).text, HasSubstr("64 levels"));
-    EXPECT_THAT(judged("{}", nested(100'000, "[", "]", "")).at(0).text,
-                HasSubstr("512 levels"));
+    EXPECT_THAT(judged("{}", nested(100'000, "[", "]", "")).at(0).text, HasSubstr("512 levels"));
 
     // Twice as much with each level.
     const std::string doubling = R"({"allOf":[{"items":{"$ref":"#"}},{"items":{"$ref":"#"}}]})";

@@ -227,8 +227,19 @@ std::vector<Command> command_samples() {
         EndSession{9, Intervention{"ann", "hung", true}},
         ChangeAccess{RemoveIdentity{"i"}, {}, true, {"ann", "left", true}},
         ChangeAccess{SignIn{1, std::string(32, 'd'), "i", origin_sample(), 7, false, true}},
+        ChangeAccess{
+            SignIn{1, std::string(32, 'd'), "k8s:a", origin_sample(), 7, false, false, {0, 2}, 9}},
+        ChangeAccess{
+            SetIssuer{{.name = "sso", .grants = {{{{"groups", "a"}}, "p"}}, .name_claim = "n"}}},
+        ChangeAccess{RemoveOwnToken{~0ULL}},
         DeleteKey{.key = "k", .guard = Guard{"a/b", 12, 7, 2}},
         ResumeLocks{},
+        StagePuts{"a/", {{"a/k", "v", "a/b", 0, 3, ValueForm::text}}},
+        DiscardPuts{"a/", {4, 5}},
+        ApplyTree{"a/", {4}, {{"a/k", "v"}}, true, 0, "ann", Guard{"l", 2}, "why"},
+        SetTag{"v1", "a/", 0, true, "ann", "why"},
+        RemoveTag{"v1", "a/"},
+        SetSchema{.prefix = "app/", .text = "{}", .is_extended = true},
         ConsulTransact{},
         ConsulTransact{
             {{ConsulOperation::Verb::lock, "a//", "v", "a/b", ~0ULL, 3, unknown_session, 5},
@@ -375,6 +386,10 @@ std::vector<Outcome> outcome_samples() {
         StaleToken{.live = 4},
         PrefixDeleted{.count = 5},
         PartlyDeleted{.count = 5},
+        TreeApplied{1, 2, 3, 4},
+        TagSet{1, 2, 3, 4},
+        TagRefused{TagRefused::Reason::keeps_value, "v1", "a/"},
+        TooMuch{.what = TooMuch::What::undo_size},
         TooMuch{.what = TooMuch::What::keys_deleted},
         TooMuch{.what = TooMuch::What::bytes_got},
         TooMuch{.what = TooMuch::What::bytes_compared},
@@ -389,6 +404,7 @@ std::vector<Outcome> outcome_samples() {
         AccessChanged{true, 1, 2},
         AccessRefused{AccessRefused::Reason::last_operator, "i"},
         AccessRefused{AccessRefused::Reason::not_rotatable},
+        AccessRefused{AccessRefused::Reason::outdated_jwt, "sso:a"},
         PastErased{3},
         ConsulTransacted{},
         ConsulTransacted{{{ConsulTransacted::Verdict::unknown_verb, 3}, {}}}};
@@ -487,6 +503,8 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
         Table::schemas,
         std::make_shared<const Schema>(
             Schema{.prefix = "app/", .text = "{}", .author = "me", .revision = 3, .set_at = 4}));
+    rows.emplace_back(Table::schemas, std::make_shared<const Schema>(Schema{
+                                          .prefix = "app/", .text = "{}", .is_extended = true}));
     rows.emplace_back(Table::quotas, std::make_shared<const Quota>(Quota{
                                          .prefix = "app/", .bounds = {.bytes = 1, .keys = 0}}));
     rows.emplace_back(Table::quotas,
@@ -509,6 +527,7 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
     add_of_access(Identity{.name = "i", .policies = {"p"}, .assigned = {3}});
     add_of_access(Policy{"p", {{.name = "a/", .verbs = 1, .read_granted = 3}}});
     add_of_access(issuer_sample());
+    add_of_access(Identity{.name = "sso:a", .person = Person{"sso", "a", {0, 2}, 8, 9}});
     add_of_access(AccessToken{.digest = std::string(32, 'd'),
                               .identity = "i",
                               .origin = origin_sample(),
@@ -547,6 +566,10 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                                                     .outcome = outcome}));
     }
     rows.emplace_back(Table::segments, std::make_shared<const LogSegment>(3, "records"));
+    rows.emplace_back(Table::tags, std::make_shared<const Tag>(Tag{1, "v1", "a/", 2, 3, 4, 5, "ann", "why", "ci"}));
+    const auto tagged = std::make_shared<const KeyValue>(KeyValue{.key = "a/k", .value = "v"});
+    rows.emplace_back(Table::tagged, std::make_shared<const TaggedValue>(1, tagged));
+    rows.emplace_back(Table::staged, std::make_shared<const StagedPart>(StagedPart{1, "a/", {{"a/k", "v"}}, 2}));
     return rows;
 }
 
