@@ -121,7 +121,7 @@ Usage:
   gaveld recover --backup FILE (--get KEY | --export PREFIX/ DIR)
 
 Without --make-cluster, it only reports what would be kept and what would be lost. It never modifies
-its input. Stop all old members first. Options are read only from the command line.
+its input. Stop all old members before --make-cluster. Options are read only from the command line.
 See docs/backup.md and docs/recovery.md for the procedures.
 )" +
            render_help(
