@@ -5,7 +5,7 @@ from datetime import datetime
 
 import pytest
 
-from e2e.clients.driver import SharedSetup, at_one_member, b64
+from e2e.clients.driver import LANGUAGES, SharedSetup, at_one_member, b64
 from support.asking import await_that
 from support.proxy import Fault
 
@@ -118,27 +118,28 @@ def test_a_revision_a_time_or_a_tag_names_a_past_state(setup: SharedSetup) -> No
 def test_caches_and_watches_get_the_largest_deployment_whole(setup: SharedSetup) -> None:
     driver, app = setup.driver(GAVEL_ENDPOINTS=f'127.0.0.1:{setup.cluster.members[0].port}'), 'large/'
     value = b'x' * (MOST_BYTES // MOST_KEYS)
-    before = apply(driver, app, {f'old/{number}': b'' for number in range(MOST_KEYS)})['revision']
-    driver.cache(app, quiet=True)
+    setup.together(lambda: setup.write({f'{app}old/{number}': '' for number in range(MOST_KEYS)}))
+    before = driver.cache(app, quiet=True)['revision']
     reads = [driver.read(digest=True)]
     driver.send('watch', 'w', prefix=app, since=str(before))
     setup.together(lambda: None)
 
-    # Only the first of the languages finds a difference.
-    driver.send('apply', prefix=app, prune=True,
-                values=dict.fromkeys((f'new/{number}' for number in range(MOST_KEYS)), b64(value)))
+    if setup.language == LANGUAGES[0]:
+        driver.send('apply', prefix=app, prune=True,
+                    values=dict.fromkeys((f'new/{number}' for number in range(MOST_KEYS)), b64(value)))
+        done = driver.take('done', seconds=120)
+        assert done.get('counts') == [MOST_KEYS, 0, MOST_KEYS, 0], str(done)[:500]
+    setup.together(lambda: None)
 
     def has_changed():
         reads.append(driver.read(digest=True))
         return reads[-1]['digest'] != reads[0]['digest']
 
     await_that('the cache has changed', has_changed, 120)
-    done = driver.take('done', seconds=120)
-    assert 'error' not in done, done
     step = driver.take('revision', 'w', 120)
     assert not driver.has('reset', 'w') and step['position']
     assert [each.get('value') for each in step['changes']].count(b64(value)) == MOST_KEYS
     assert len(step['changes']) == 2 * MOST_KEYS
-    assert 'error' not in driver.ask('await', cache='cache', revision=done['revision'], timeout=25)
+    assert 'error' not in driver.ask('await', cache='cache', revision=step['number'], timeout=25)
     assert driver.read(digest=True)['digest'] == reads[-1]['digest']
     assert {each['count'] for each in reads} == {MOST_KEYS}
