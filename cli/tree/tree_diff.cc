@@ -6,6 +6,7 @@
 
 #include "base/hex.h"
 #include "base/utf8.h"
+#include "base/value_syntax.h"
 #include "cli/client/points.h"
 #include "cli/common/json.h"
 #include "cli/common/text.h"
@@ -45,7 +46,7 @@ struct ValueChange {
     }
 };
 
-// A file has no content type.
+// A file without a known extension has no content type.
 bool differ_in_type(const TreeValue* from, const TreeValue* to) {
     return from != nullptr && to != nullptr && !to->content_type.empty() &&
            from->content_type != to->content_type;
@@ -127,6 +128,12 @@ DiffSides read_tree_and_folder(const Context& context, const DiffOptions& option
     if (options.to) throw UsageError{"--to cannot be combined with a folder"};
     Folder folder = read_folder(options.other, options.name, options.rules);
     report_names(context, "skipped", folder.skipped);
+    // An apply takes the content type from the extension, so another type is drift, too.
+    for (auto& [name, value] : folder.tree.values) {
+        const ValueSyntax syntax = syntax_of_name(name);
+        if (syntax != ValueSyntax::json || !value.bytes.starts_with(utf8_byte_order_mark))
+            value.content_type = type_of_syntax(syntax);
+    }
     DiffSides sides{
         read_side(context, options.name, options.from),
         {options.other + (options.other.ends_with('/') ? "" : "/"), std::move(folder.tree)}};

@@ -376,10 +376,13 @@ def test_diff_shows_the_drift_of_a_folder(site: Site) -> None:
     assert site.diff(site.prefix) == expected
 
 
-def test_equal_bytes_are_no_drift_whatever_their_type(site: Site) -> None:
+def test_diff_and_apply_agree_about_content_types(site: Site) -> None:
     site.gavel('put', f'{site.prefix}a.yaml', 'a: 1', '--content-type', 'text/plain')
     site.gavel('put', f'{site.prefix}b', '[]')
-    assert site.deploy({'a.yaml': b'a: 1', 'b': b'[]'})['changes'] == [] and site.diff(site.folder) == {}
+    write(site.folder, {'a.yaml': b'a: 1', 'b': b'[]'})
+    assert site.diff(site.folder) == site.kinds(site.apply()) == {'a.yaml': 'changed'}
+    site.deploy({'c.json': b'\xef\xbb\xbf{}'})
+    assert site.diff(site.folder) == {}
 
 
 def test_diff_compares_two_points(site: Site) -> None:
