@@ -1,15 +1,20 @@
 """The features through gavel, etcdctl and the consul command. Each function prepares a job's turn."""
+import itertools
 import json
 import os
 import re
 import resource
 import shutil
 import subprocess
+import time
 from collections.abc import Callable
 from pathlib import Path
 
-from .apis import GavelApi, WrongResult, encoded, expect
+from .apis import EtcdApi, GavelApi, WrongResult, encoded, expect
 from .job import LOCKS, SCHEMA, Job, Turn, repeated, time_limit
+from .table import Peer
+
+POLL_S = 0.0005
 
 
 def children_cpu() -> float:
@@ -33,6 +38,9 @@ def run(job: Job, command: list[str], given: bytes = b'', lines: int = 0, status
     """Measures a command and returns its output. With `lines`, it is stopped after that many."""
     (job.folder / 'input').write_bytes(given)
     chunks, seen = [], 0
+    if job.row.peer is Peer.TENTH:
+        # The peak that the kernel reports for a child of this process includes the memory of this process.
+        command = ['time', '--format=%M', '--output=peak', *command]
     with open(job.folder / 'input', 'rb') as stdin, open(job.folder / 'errors', 'wb') as stderr, job.timed():
         with subprocess.Popen(command, stdin=stdin, stdout=subprocess.PIPE, stderr=stderr,
                               cwd=job.folder) as process, time_limit(process):
@@ -46,6 +54,9 @@ def run(job: Job, command: list[str], given: bytes = b'', lines: int = 0, status
     if process.returncode != status and not 0 < lines <= seen:
         errors = (job.folder / 'errors').read_text()[-300:].strip()
         raise WrongResult(f'{Path(command[0]).name} exited with {process.returncode}: {errors}')
+    if job.row.peer is Peer.TENTH:
+        job.spent.client_kib = int((job.folder / 'peak').read_text())
+        job.spent.member_kib = job.system.peak_kib()
     return b''.join(chunks)
 
 
@@ -66,12 +77,16 @@ def put(job: Job) -> Turn:
     return repeated(lambda: run(job, command_of(job, f'put {key}', f'put {key}'), job.value))
 
 
+def etcd_transaction(keys: list[str], value: bytes) -> str:
+    return '\n' + ''.join(f'put {key} {value.decode()}\n' for key in keys) + '\n\n'
+
+
 def transact(job: Job) -> Turn:
     keys = job.keys(job.prefix, job.count)
     if job.system.kind == 'gavel':
         given = json.dumps(GavelApi.transaction(keys, job.value))
     else:
-        given = '\n' + ''.join(f'put {key} {job.value.decode()}\n' for key in keys) + '\n\n'
+        given = etcd_transaction(keys, job.value)
     job.expect_writes(job.count)
     return repeated(lambda: run(job, command_of(job, 'txn -', 'txn'), given.encode()))
 
@@ -151,6 +166,10 @@ def sessions(job: Job) -> Turn:
                                    {*opened} - {*re.findall(r'\w+', run(job, command).decode())}, set()))
 
 
+def consul_export(keys: list[str], value: bytes) -> bytes:
+    return json.dumps([{'key': key, 'flags': 0, 'value': encoded(value)} for key in keys]).encode()
+
+
 def importing(job: Job, count: int) -> Turn:
     """The keys are in two top-level folders, so that they have no common prefix."""
     command = command_of(job, 'import consul - --allow-partial', f'kv import -http-addr={job.address} -')
@@ -158,8 +177,7 @@ def importing(job: Job, count: int) -> Turn:
     def step() -> None:
         prefixes = f'a{job.new_prefix()}', f'z{job.new_prefix()}'
         keys = job.keys(prefixes[0], count // 2) + job.keys(prefixes[1], count - count // 2)
-        run(job, command, json.dumps([{'key': key, 'flags': 0, 'value': encoded(job.value)}
-                                      for key in keys]).encode())
+        run(job, command, consul_export(keys, job.value))
         api = job.api()
         expect('keys', sum(map(api.count, prefixes)), count)
         expect('value', api.get(keys[-1]), job.value)
@@ -169,6 +187,77 @@ def importing(job: Job, count: int) -> Turn:
 def import_beside(job: Job) -> Turn:
     job.data()
     return importing(job, 100)
+
+
+def write_folder(job: Job, value: bytes) -> None:
+    for name in job.keys('tree/', job.count):
+        (job.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (job.folder / name).write_bytes(value)
+
+
+def apply(job: Job) -> Turn:
+    """The peers get all keys on their standard input, so only Gavel reads files."""
+    write_folder(job, job.value)
+
+    def step() -> None:
+        keys = job.keys(prefix := job.new_prefix(), job.count)
+        if job.system.kind == 'gavel':
+            run(job, command_of(job, f'apply tree {prefix}'))
+        elif job.system.kind == 'consul':
+            run(job, command_of(job, '', f'kv import -http-addr={job.address} -'),
+                consul_export(keys, job.value))
+        else:
+            for first in range(0, job.count, EtcdApi.PUTS_MAX):
+                given = etcd_transaction(keys[first:first + EtcdApi.PUTS_MAX], job.value)
+                run(job, command_of(job, '', 'txn'), given.encode())
+        api = job.api()
+        expect('keys and a value', (api.count(prefix), api.get(keys[-1])), (job.count, job.value))
+    return repeated(step)
+
+
+def export_folder(job: Job) -> Turn:
+    """The peers print one document, so only Gavel writes files."""
+    if job.system.kind == 'etcd':
+        return export(job)
+    prefix = job.data()
+    command = command_of(job, f'export {prefix} out/tree', f'kv export -http-addr={job.address} {prefix}')
+    if job.system.kind == 'consul':
+        return counted(job, command, b'"value":', job.count)
+
+    def step() -> None:
+        (job.folder / 'out').mkdir()
+        run(job, command)
+        values = [(job.folder / name).read_bytes() for name in job.keys('out/tree/', job.count)]
+        expect('files', values.count(job.value), job.count)
+        shutil.rmtree(job.folder / 'out')
+    return repeated(step)
+
+
+def switch(job: Job) -> Turn:
+    """Measures from the start of `gavel apply`. Each deployment changes every file."""
+    deploy, numbers = command_of(job, f'apply tree {job.prefix}'), itertools.count()
+    exported = [job.folder / name for name in job.keys('live/current/', job.count)]
+    write_folder(job, job.value)
+    run(job, deploy)
+    watcher = job.stack.enter_context(subprocess.Popen(
+        command_of(job, f'export {job.prefix} live --watch'), cwd=job.folder, stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL))
+    job.stack.callback(watcher.kill)
+
+    def wait_for(value: bytes) -> None:
+        with time_limit(watcher), job.timed():
+            while not (exported[-1].exists() and exported[-1].read_bytes() == value):
+                expect('the exit code of export --watch', watcher.poll(), None)
+                time.sleep(POLL_S)
+
+    def step() -> None:
+        number = b'%d' % next(numbers)
+        write_folder(job, value := number + job.value[len(number):])
+        run(job, deploy)
+        wait_for(value)
+        expect('files', [each.read_bytes() for each in exported].count(value), job.count)
+    wait_for(job.value)
+    return repeated(step)
 
 
 def schema(job: Job) -> Turn:
@@ -182,7 +271,7 @@ FEATURES: dict[str, Callable[[Job], Turn]] = {
     'get': get, 'put': put, 'transact': transact, 'lock': lock, 'list': list_keys, 'export': export,
     'names': names, 'snapshot': snapshot, 'replay': replay, 'diff': diff, 'delete': delete, 'locks': locks,
     'sessions': sessions, 'import': lambda job: importing(job, job.count), 'import-beside': import_beside,
-    'schema': schema,
+    'schema': schema, 'apply': apply, 'export-folder': export_folder, 'switch': switch,
 }
 
 

@@ -69,6 +69,9 @@ class Cost:
     wall: float = 0
     client: float = 0
     members: float = 0
+    # A row about growth also has the peak memory of the client and of the largest member.
+    client_kib: float = 0
+    member_kib: float = 0
 
     @property
     def cpu(self) -> float:
@@ -84,6 +87,8 @@ class Settings:
 
 class Job:
     def __init__(self, row: Row, system: System, is_peer: bool, settings: Settings, stack: ExitStack) -> None:
+        if is_peer and row.peer is Peer.TENTH:
+            row = row.resized(0.1, None, None)
         self.row, self.system, self.settings, self.stack = row, system, settings, stack
         self.interface = is_peer and row.peer_interface or row.interface
         self.has_feature = not (is_peer and row.peer is Peer.WITHOUT)
@@ -181,4 +186,5 @@ class Job:
         operations = turn(seconds)
         self.operations += operations
         per = spent.wall if self.row.is_steady else operations
-        return Cost(spent.wall / per, spent.client / per, spent.members / per)
+        return Cost(spent.wall / per, spent.client / per, spent.members / per, spent.client_kib,
+                    spent.member_kib)

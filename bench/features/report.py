@@ -1,17 +1,16 @@
 """Prints the rows of bench/breadth, worst first, and the targets."""
 import statistics
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 
 from .job import Cost
-from .table import Peer, Row, Target
+from .table import KIB, Peer, Row, Target
 
 WORST_MAX, MEAN_MAX = 1.5, 0.5
 
 
 def median(costs: list[Cost]) -> Cost:
-    return Cost(*(statistics.median(getattr(cost, part) for cost in costs)
-                  for part in ('wall', 'client', 'members')))
+    return Cost(*(statistics.median(getattr(cost, part.name) for cost in costs) for part in fields(Cost)))
 
 
 @dataclass
@@ -24,8 +23,14 @@ class Figures:
     def cpu_ratio(self) -> float:
         return self.ours.cpu / self.theirs.cpu if self.theirs else 0
 
+    def growth(self) -> dict[str, float]:
+        parts = {'time': 'wall', "the client's memory": 'client_kib', "a member's memory": 'member_kib'}
+        return {name: getattr(self.ours, part) / getattr(self.theirs, part) for name, part in parts.items()}
+
     @property
     def ratio(self) -> float:
+        if self.row.peer is Peer.TENTH:
+            return max(self.growth().values())
         return self.ours.wall / self.theirs.wall if self.theirs and not self.row.is_steady else self.cpu_ratio
 
     def cell(self, cost: Cost) -> str:
@@ -67,7 +72,7 @@ def verdict(what: str, limit: float, compared: list[Figures]) -> str:
 
 def targets(measured: list[Figures]) -> Iterator[str]:
     compared = [each for each in measured if each.theirs]
-    with_peer = [each for each in compared if each.row.peer is not Peer.WITHOUT]
+    with_peer = [each for each in compared if not each.row.peer.is_gavel]
     if with_peer:
         mean = statistics.geometric_mean(each.ratio for each in with_peer)
         cpu = statistics.geometric_mean(each.cpu_ratio for each in with_peer)
@@ -78,3 +83,11 @@ def targets(measured: list[Figures]) -> Iterator[str]:
     yield verdict('the worst row with a peer', WORST_MAX, with_peer)
     for target in sorted(Target, key=lambda each: each is Target.PEER):
         yield verdict(*target.value, [each for each in compared if each.row.target is target])
+    for each in measured:
+        if each.row.peer is Peer.TENTH:
+            factors = ', '.join(f'{name} {factor:.2f}' for name, factor in each.growth().items())
+            yield (f'growth: {each.row.name}: {factors}; the client takes {each.ours.client_kib / KIB:.0f} '
+                   f'MiB, and a member {each.ours.member_kib / KIB:.0f} MiB')
+        elif limit := each.row.most_ms:
+            yield (f'{"met" if each.ours.wall * 1000 < limit else "missed"}: {each.row.name}, under {limit} '
+                   f'ms: it takes {milliseconds(each.ours.wall)} ms')

@@ -132,6 +132,11 @@ class System:
     def cpu(self) -> float:
         return sum(cpu_seconds(process.pid) for process in self.cluster.processes)
 
+    def peak_kib(self) -> int:
+        """Returns the peak resident memory of the largest member."""
+        statuses = (Path(f'/proc/{process.pid}/status').read_text() for process in self.cluster.processes)
+        return max(int(status.split('VmHWM:')[1].split()[0]) for status in statuses)
+
     def settle(self, seconds: float = 0.05) -> None:
         """Waits until the members have finished the work that earlier requests left to them."""
         end = time.monotonic() + QUIET_MAX_S
@@ -148,6 +153,8 @@ def missing_server(peer: Peer) -> str | None:
     if peer is Peer.CONSUL and not shutil.which('consul'):
         return ('consul is not on the PATH; take it from Debian 11, as tests/system/consul/prepare does, '
                 'or from conda-forge')
+    if peer is Peer.TENTH and not shutil.which('time'):
+        return 'GNU time is not on the PATH; install the Debian package time'
     if peer is Peer.ZOOKEEPER and (reason := untyped.Zookeeper.missing(None)):
         return f'{reason}; install the Debian packages libzookeeper-java and default-jdk-headless'
     return None
@@ -168,7 +175,7 @@ def systems_for(peer: Peer, folder: Path, programs: Path, has_peer: bool) -> lis
         return [System(ours)]
     if isinstance(ours, secure_clusters.TlsGavel):
         return [System(ours), System(TlsEtcd(at, ours))]
-    if peer is Peer.WITHOUT:
+    if peer.is_gavel:
         return [System(ours), System(SecondGavel(at, programs))]
     kinds = {Peer.ETCD: untyped.Etcd, Peer.CONSUL: Consul, Peer.ZOOKEEPER: untyped.Zookeeper}
     return [System(ours), System(kinds[peer](at))]

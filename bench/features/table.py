@@ -16,6 +16,12 @@ class Peer(Enum):
     CONSUL = 'consul'
     ZOOKEEPER = 'zookeeper'
     WITHOUT = 'without'  # A second cluster of Gavel does the same job without the feature.
+    TENTH = 'tenth'  # A second cluster of Gavel does the same job with a tenth of the keys.
+    NONE = 'none'  # The row has a time limit instead of a peer.
+
+    @property
+    def is_gavel(self) -> bool:
+        return self in (Peer.WITHOUT, Peer.TENTH)
 
 
 class Target(Enum):
@@ -24,6 +30,8 @@ class Target(Enum):
     IDLE = 'idle caches', 1.5
     FEATURE = 'a feature compared with the same job without it', 2.0
     PUTS = 'puts from many goroutines', 0.33
+    TREES = 'apply and export of a folder', 0.5
+    GROWTH = 'time and memory at ten times the size', 10.0
 
 
 @dataclass(frozen=True)
@@ -41,7 +49,9 @@ class Row:
     size: Size
     peer: Peer = Peer.ETCD
     peer_interface: str = ''  # This is set if the peer's client in the row's language lacks the feature.
+    fallback: Peer | None = None  # This replaces a peer that is not installed.
     target: Target = Target.PEER
+    most_ms: float = 0  # This is the target of a row without a peer.
     seconds: float = 0.1  # A turn repeats its operation for this long, and at least once.
     warm_up: float = 0.2
     is_steady: bool = False  # The figure is CPU time per second, and both sides run at the same time.
@@ -57,7 +67,7 @@ class Row:
     def name(self) -> str:
         parts = {'{n}': str(self.size.count), '{size}': self.value_size.replace(' ', '')}
         size = 'x'.join(text for field, text in parts.items() if field in self.template)
-        suffix = {Peer.ETCD_TLS: 'tls', Peer.ZOOKEEPER: 'zookeeper'}.get(self.peer)
+        suffix = {Peer.ETCD_TLS: 'tls', Peer.ZOOKEEPER: 'zookeeper', Peer.TENTH: 'growth'}.get(self.peer)
         return '-'.join(filter(None, (self.interface, self.feature, size, suffix)))
 
     @property
@@ -85,6 +95,7 @@ ONE, ONE_HUGE, ONE_HALF = Size(), Size(1, MIB), Size(1, 500 * KIB)  # Consul tak
 FEW, MANY, HUGE = Size(100), Size(100_000), Size(32, MIB)
 FEW_DOCUMENTS, DOCUMENTS = Size(100, is_json=True), Size(1000, 10 * KIB, is_json=True)
 ONE_DOCUMENT, HUGE_DOCUMENT = Size(is_json=True), Size(1, 1000 * KIB, is_json=True)
+FEW_FILES, MANY_FILES = Size(100, KIB), Size(10_000, KIB)
 
 # A steady turn lasts a whole number of periods: of a cache's confirmations, of keep-alives, or of saves.
 STEADY: dict[str, Any] = {'is_steady': True, 'warm_up': 1}
@@ -93,6 +104,9 @@ TLS: dict[str, Any] = {'peer': Peer.ETCD_TLS}
 CONSUL: dict[str, Any] = {'peer': Peer.CONSUL}
 WITHOUT: dict[str, Any] = {'peer': Peer.WITHOUT, 'target': Target.FEATURE}
 PUTS: dict[str, Any] = {'target': Target.PUTS, 'seconds': 1}
+TREES: dict[str, Any] = {**CONSUL, 'fallback': Peer.ETCD, 'target': Target.TREES}
+# Each turn is one operation, so that both clusters have done the same number when their memory is read.
+GROWTH: dict[str, Any] = {'peer': Peer.TENTH, 'target': Target.GROWTH, 'seconds': 0, 'warm_up': 0}
 
 # The rows of one peer run in this order on the same clusters. The idle ones come before any load, and those
 # that leave sessions or many deleted keys come last.
@@ -117,6 +131,7 @@ ROWS = [
     *rows('names', 'cli', 'list {n} names', FEW, MANY),
     *rows('snapshot', 'cli', 'watch a snapshot of {n} keys of {size}', FEW, MANY),
     *rows('diff', 'cli', 'compare two versions of {size}', ONE_DOCUMENT, HUGE_DOCUMENT),
+    *rows('apply', LIBRARIES, 'apply {n} changed keys of {size}', FEW_FILES, MANY_FILES),
     *rows('put', 'go', '{n} goroutines put {size}', Size(256), warm_up=3, **PUTS),
     *rows('delete', 'cli', 'delete a prefix of {n} keys', FEW),
     *rows('delete', 'cli', 'delete a prefix of {n} keys', MANY, is_slow=True),
@@ -136,6 +151,9 @@ ROWS = [
     *rows('wake', 'consul', 'put until {n} queries of 100 keys return', ONE, Size(1000), **CONSUL),
     *rows('wake-list', 'consul', 'put until 10 queries of {n} keys return', FEW, Size(10_000), **CONSUL),
     *rows('import', 'cli', 'import {n} keys of {size}', FEW, Size(16, 500 * KIB), **CONSUL),
+    *rows('apply', 'cli', 'apply a folder of {n} files of {size}', FEW_FILES, **TREES),
+    *rows('apply', 'cli', 'apply a folder of {n} files of {size}', MANY_FILES, is_slow=True, **TREES),
+    *rows('export-folder', 'cli', 'export {n} keys of {size} to a folder', FEW_FILES, MANY_FILES, **TREES),
     *rows('list', 'consul', 'list {n} keys of {size}', FEW, MANY, **CONSUL),
     *rows('names', 'consul', 'list {n} names', FEW, MANY, **CONSUL),
     *rows('import-beside', 'cli', 'import 100 keys into a cluster with {n}', MANY, **CONSUL),
@@ -152,4 +170,10 @@ ROWS = [
           **WITHOUT),
     *rows('schema', 'http', 'put {size} under a schema', ONE_DOCUMENT, HUGE_DOCUMENT, **WITHOUT),
     *rows('schema', 'cli', 'check {n} keys of {size}, or export them', FEW_DOCUMENTS, DOCUMENTS, **WITHOUT),
+
+    *rows('apply', 'cli', 'apply a folder of {n} files of {size}', MANY_FILES, **GROWTH),
+    *rows('export-folder', 'cli', 'export {n} keys of {size} to a folder', MANY_FILES, **GROWTH),
+
+    *rows('switch', 'cli', 'apply {n} files of {size} until export --watch has them', Size(10, KIB),
+          FEW_FILES, peer=Peer.NONE, most_ms=100, seconds=0.5),
 ]

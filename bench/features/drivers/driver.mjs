@@ -14,13 +14,14 @@ import {setTimeout as delay} from 'node:timers/promises';
  * @property {(key: string) => Promise<Uint8Array | undefined>} get
  * @property {(key: string, value: Buffer) => Promise<unknown>} put
  * @property {() => Promise<unknown>} transact
+ * @property {(value: Buffer) => Promise<void>} apply
  * @property {(name: string, ttl: number) => Promise<Release>} acquire
  * @property {(each: (value: Uint8Array) => void) => Promise<void>} list
  * @property {(each: (value: Uint8Array | undefined) => boolean) => Promise<void>} watch Ends on false.
  * @property {(prefix: string, onChange: () => void, file?: string) => Promise<Cache>} cache
  */
 
-const TTL_S = 15, HELD_TTL_S = 9, OPENED_AT_ONCE = 20;
+const TTL_S = 15, HELD_TTL_S = 9, OPENED_AT_ONCE = 20, ETCD_PUTS_MAX = 128;
 const job = JSON.parse(process.argv[2]);
 const value = readFileSync(job.valueFile), keys = readFileSync(job.keysFile, 'utf8').split('\n');
 /** @type {(() => Promise<unknown>)[]} These run after the last turn. */
@@ -37,6 +38,10 @@ async function gavelStore() {
         get: async key => (await client.get(key))?.value,
         put: (key, value) => client.put(key, value),
         transact: () => client.transact([], keys.map(key => ({put: {key, value}}))),
+        async apply(value) {
+            const done = await client.apply(job.prefix, new Map(keys.map(key => [key.slice(job.prefix.length), value])));
+            assert.equal(done.created + done.changed, job.count);
+        },
         async acquire(name, ttl) {
             const lock = await client.acquire(name, {ttl: ttl * 1000});
             return () => lock.release();
@@ -80,6 +85,12 @@ function etcdStore() {
         get: key => client.get(key).buffer(),
         put: (key, value) => client.put(key).value(value).exec(),
         transact: () => client.kv.txn({success: keys.map(key => ({request_put: {key: Buffer.from(key), value}}))}),
+        async apply(value) {
+            for (let first = 0; first < keys.length; first += ETCD_PUTS_MAX) {
+                const some = keys.slice(first, first + ETCD_PUTS_MAX);
+                await client.kv.txn({success: some.map(key => ({request_put: {key: Buffer.from(key), value}}))});
+            }
+        },
         async acquire(name, ttl) {
             const lock = await client.lock(name).ttl(ttl).acquire();
             return () => lock.release().then(() => true);  // It rejects if the lease has expired.
@@ -141,6 +152,12 @@ const inBatches = async (work, items) => {
 
 let valuesSent = 0, changesDue = 0, onAllChanges = () => {};
 
+function nextValue() {
+    const next = Buffer.from(value);
+    next.write(String(valuesSent++));
+    return next;
+}
+
 function countChange() {
     if (--changesDue === 0) onAllChanges();
 }
@@ -150,8 +167,7 @@ function countChange() {
  * @type {(key: string, changes: number) => Promise<Buffer>}
  */
 const change = async (key, changes) => {
-    const sent = Buffer.from(value);
-    sent.write(String(valuesSent++));
+    const sent = nextValue();
     changesDue = changes;
     await Promise.all([new Promise(resolve => onAllChanges = () => resolve(null)), store.put(key, sent)]);
     return sent;
@@ -185,6 +201,7 @@ const features = {
         return async end => job.count * await wave(end);
     },
     transact: () => repeated(store.transact),
+    apply: () => repeated(() => store.apply(nextValue())),
     lock: () => locks(keys),
     handoff: () => locks(keys.map(() => keys[0])),
     async hold() {

@@ -17,6 +17,7 @@ Turn = Callable[[float], int]  # A turn runs until its end, and returns the numb
 Action = Callable[[], object]
 HELD_TTL_S = 9
 OPENED_AT_ONCE = 20
+ETCD_PUTS_MAX = 128
 
 job = json.loads(sys.argv[1])
 count, prefix = int(job['count']), str(job['prefix'])
@@ -56,6 +57,10 @@ class GavelStore:
 
     def transact(self) -> None:
         self.client.transact([], [{'put': {'key': key, 'value': value}} for key in keys])
+
+    def apply(self, value: bytes) -> None:
+        done = self.client.apply(prefix, {key[len(prefix):]: value for key in keys})
+        expect('written keys', done.created + done.changed, count)
 
     def acquire(self, name: str) -> Any:
         """Returns the release, which returns whether the lock was still held."""
@@ -111,6 +116,11 @@ class EtcdStore:
 
     def transact(self) -> None:
         self.client.transaction([], [self.client.transactions.put(key, value) for key in keys], [])
+
+    def apply(self, value: bytes) -> None:
+        for first in range(0, count, ETCD_PUTS_MAX):
+            puts = [self.client.transactions.put(key, value) for key in keys[first:first + ETCD_PUTS_MAX]]
+            self.client.transaction([], puts, [])
 
     def acquire(self, name: str) -> Any:
         lock = self.client.lock(name, ttl=15)
@@ -279,6 +289,7 @@ FEATURES: dict[str, Callable[[], Turn]] = {
     'get': lambda: repeated(lambda: expect('the value', store.get(keys[0]), value)),
     'put': lambda: in_loops(put, keys),
     'transact': lambda: repeated(store.transact),
+    'apply': lambda: repeated(lambda: store.apply(next_value())),
     'lock': lambda: locks(keys),
     'handoff': lambda: locks(keys[:1] * count),
     'list': lambda: repeated(lambda: expect_all(store.values())),

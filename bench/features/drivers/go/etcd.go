@@ -33,6 +33,14 @@ func (s store) transact(keys []string, value []byte) {
 	got(s.Txn(ctx).Then(puts...).Commit())
 }
 
+func (s store) apply(keys []string, value []byte) {
+	const mostPuts = 128
+	for ; len(keys) > mostPuts; keys = keys[mostPuts:] {
+		s.transact(keys[:mostPuts], value)
+	}
+	s.transact(keys, value)
+}
+
 // locker uses one session for all locks of a caller, as is usual with etcd.
 func (s store) locker() func(name string) (release func()) {
 	session := got(concurrency.NewSession(s.Client, concurrency.WithTTL(15)))

@@ -27,6 +27,15 @@ func (s store) transact(keys []string, value []byte) {
 	got(s.Transact(ctx, gavel.Transaction{Then: puts}))
 }
 
+func (s store) apply(keys []string, value []byte) {
+	values := make(map[string][]byte, len(keys))
+	for _, key := range keys {
+		values[key[len(job.Prefix):]] = value
+	}
+	done := got(s.Apply(ctx, gavel.Deployment{Prefix: job.Prefix, Values: values}))
+	expect("written keys", done.Created+done.Changed, len(keys))
+}
+
 func (s store) locker() func(name string) (release func()) {
 	return func(name string) func() {
 		lock := got(s.Acquire(ctx, name))

@@ -45,6 +45,7 @@ var features = map[string]func() turn{
 	"put":          put,
 	"waves":        waves,
 	"transact":     func() turn { return repeated(func() { client.transact(keys, value) }) },
+	"apply":        func() turn { return repeated(func() { client.apply(keys, nextValue()) }) },
 	"lock":         func() turn { return locks(func(caller int) int { return caller }) },
 	"handoff":      func() turn { return locks(func(int) int { return 0 }) },
 	"hold":         hold,
