@@ -88,11 +88,6 @@ void write_origin(JsonWriter& json, statemachine::TimeMs at, const auto& signatu
 
 // ---- /v1/log ----
 
-// The empty name selects the changes that no identity made.
-std::optional<Unfit> check_identity_filter(std::string_view name) {
-    return name.empty() ? std::nullopt : signin::check_identity_name(name);
-}
-
 struct LogRange {
     Revision since{};
     bool is_since_certain = true;
@@ -339,7 +334,7 @@ void get_log(const CallPtr& call) {
     RequestReader request(*call);
     const auto page = std::make_shared<LogPage>(
         LogPage{.asked = read_prefix_page(*call, request),
-                .identity = request.text("identity", check_identity_filter)});
+                .identity = request.text("identity", signin::check_identity_name)});
     const Point since = request.take(point_parameter(*call, "since")).value_or(Point{});
     const auto until = request.take(point_parameter(*call, "until"));
     if (request.problem()) return respond(call, *request.problem());

@@ -74,7 +74,8 @@ bool DeletedKeyList::read_piece(const Machine& state, Revision visible_after) {
         if (++count > deletions_per_piece || bytes >= deleted_bytes_per_piece) return false;
         const auto& [key, revision] = *at;
         query_.after = key;
-        if (revision <= visible_after) continue;
+        // A key that was created again stays in the index until its next change.
+        if (revision <= visible_after || state.key(key) != nullptr) continue;
         const auto latest = state.key_changes(key, revision + 1, 2).changes;
         if (const auto* value = std::get_if<Ptr<KeyValue>>(&latest.back())) {
             bytes += (*value)->value.size();

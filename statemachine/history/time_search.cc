@@ -40,7 +40,7 @@ TimeMs time_of_change(const KeyRecord& change) {
     return put != nullptr ? (*put)->modified_at : std::get<Ptr<KeyDeletion>>(change)->at;
 }
 
-// Returns the next names of keys that exist or whose deletion is retained.
+// Returns the next names of keys that exist or whose deletion is retained. Some may occur twice.
 std::vector<std::string> known_names(const Machine& state, const std::string& prefix,
                                      const std::string& after, std::size_t limit) {
     std::vector<std::string> names;
