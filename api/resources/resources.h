@@ -52,9 +52,20 @@ void run_batch(const CallPtr& call);
 // history.cc
 void get_history(const CallPtr& call);
 void erase_history(const CallPtr& call);
+// prefix_history.cc
+void get_revision(const CallPtr& call);
+void get_log(const CallPtr& call);
+void get_diff(const CallPtr& call);
+void list_deleted_keys(const CallPtr& call);
 
 // rollback.cc
 void roll_back(const CallPtr& call);
+
+// apply.cc, tags.cc
+void apply_tree(const CallPtr& call);
+void list_tags(const CallPtr& call);
+void set_tag(const CallPtr& call);
+void remove_tag(const CallPtr& call);
 
 // schemas.cc
 void list_schemas(const CallPtr& call);

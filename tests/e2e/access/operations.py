@@ -12,13 +12,16 @@ BODIES: dict[str, object] = {
     'addMember': {'name': 'n9', 'peer_address': '127.0.0.1:1'}, 'createToken': {'identity': 'x'},
     'updateMember': {'peer_address': '127.0.0.1:1'}, 'inviteMember': {'name': 'n9'},
     'watchMany': {'prefixes': ['']},
+    'applyTree': {'prefix': 'x/', 'keys': [{'key': 'x', 'value': '1'}]},
     'setIssuer': {'issuer': 'https://issuer.example', 'audience': 'gavel',
                   'rules': [{'identity': 'job-${sub}'}],
                   'keys': {'keys': [{'kty': 'OKP', 'crv': 'Ed25519',
                                      'x': '11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo'}]}}}
 QUERIES = {'releaseLock': '?token=1', 'getHistory': '?key=x', 'eraseHistory': '?key=x',
+           'getRevision': '?at=0', 'getDiff': '?from=0',
+           'setTag': '?prefix=x/', 'removeTag': '?prefix=x/',
            'watch': '?prefix=&wait=25s', 'streamEvents': '?prefix=',
-           'explainAccess': '?identity=socket&realm=config&verb=read'}
+           'listTokens': '?identity=socket', 'explainAccess': '?identity=socket&realm=config&verb=read'}
 
 
 @dataclass

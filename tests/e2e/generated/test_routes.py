@@ -17,7 +17,8 @@ OTHER_TEXTS = {'cursor', 'reason', 'author', 'wait', 'ttl', 'leave_after', 'sinc
                'peer_address', 'incarnation', 'note', 'grace', 'jwt', 'audience', 'token_ttl', 'certificates',
                'file', 'openSession name', 'setIssuer issuer', 'Gavel-Author', 'Gavel-Reason', 'Gavel-Levels',
                'Idempotency-Key', 'If-Match', 'If-None-Match', 'Prefer', 'Keep-Type', 'keys_url', 'keys_ca',
-               'Queue-For'}
+               'revision', 'to_revision', 'if_as_at', 'at', 'until', 'from', 'to',
+               'Queue-For', 'applyTree value', 'name_claim'}
 
 # These are values for parameters: of one operation, of those under a path, or of all.
 SAMPLES = {
@@ -26,7 +27,8 @@ SAMPLES = {
     'locks name': '<lock>', 'locks prefix': '<locks>', 'sessions id': '<session>', 'members id': '<spare_id>',
     'promoteMember id': '<learner_id>', 'demoteMember id': '<voter_id>', 'policies name': '<unused_policy>',
     'identities name': '<identity>', 'issuers name': '<issuer>', 'tokens id': '<token>', 'can name': '<key>',
-    'putKey key': '<new>'}
+    'getRevision at': '<revision>', 'getDiff from': '<revision>',
+    'putKey key': '<new>', 'setTag name': '<new>', 'removeTag name': '<tag>'}
 
 # An operation, or one of its inputs, needs this further query.
 NEEDS = {'releaseLock {name}': 'token=<fence>', 'explainLock ?session': 'token=<fence>'}
@@ -43,6 +45,7 @@ BODIES: dict[str, list[Any]] = {
                          {'lock': '<lock>', 'token': '<fence>', 'session': '<session>'}],
                   'then': OPERATIONS},
                  {'if': [{'key': 'none', 'exists': True}], 'else': OPERATIONS}],
+    'applyTree': [{'prefix': '<tree>', 'keys': [{'key': '<new>', 'value': '3'}]}],
     'setQuotaOfPrefix': [{'keys': 5}], 'updateMember': [{'peer_address': '127.0.0.1:2'}],
     'addMember': [{'name': '<new>', 'peer_address': '127.0.0.1:2', 'role': 'learner'}],
     'replaceVoters': [{'voters': [1, 2, 3, 4]}, {'voters': [1, 2, 99]}], 'inviteMember': [{'name': '<new>'}],
@@ -51,23 +54,28 @@ BODIES: dict[str, list[Any]] = {
                              {'locks': '<locks>', 'allow': ['read']}]},
                   {'name': '<unused_policy>', 'rules': []}],
     'setIdentity': [{'policies': ['<policy>']}, {'name': '<identity>', 'policies': []}],
-    'setIssuer': [{'rules': [{'identity': '<identity>', 'claims': {'sub': 'job'}}]}, {'name': '<issuer>'}]}
+    'setIssuer': [{'rules': [{'identity': '<identity>', 'claims': {'sub': 'job'}}]}, {'name': '<issuer>'},
+                  {'grants': [{'policy': '<policy>', 'claims': {'groups': 'a'}}]}]}
 
 ACCEPTED = Exceptions({
     'Its job is to create the name.': ([MISTYPED], [
         'putKey {key}', 'transact then.put.key', 'transact else.put.key', 'acquireLock {name}',
         'acquireLocks locks.name', 'addMember name', 'inviteMember name', 'setPolicy {name}',
-        'setIdentity {name}', 'setIssuer {name}']),
+        'setIdentity {name}', 'setIssuer {name}', 'applyTree prefix', 'applyTree keys.key', 'setTag {name}']),
     'It is about keys, locks or identities that may be created later.': ([MISTYPED], [
         'setSchema {prefix}', 'setQuotaOfPrefix {prefix}', 'explainLock {name}',
-        'watch ?key', 'watchMany keys', 'streamEvents ?key', 'getPulse ?key', 'getPulse ?lock']),
+        'watch ?key', 'watchMany keys', 'streamEvents ?key', 'getPulse ?key', 'getPulse ?lock',
+        'getRevision ?key']),
     'It is a prefix that selects: it may match nothing, and the empty one matches all.': ([MISTYPED, EMPTY], [
         'listKeys ?prefix', 'listLocks ?prefix', 'watch ?prefix', 'watch ?locks', 'streamEvents ?prefix',
         'streamEvents ?locks', 'getPulse ?prefix', 'getPulse ?locks', 'explainAccess ?name',
-        'setPolicy rules.config', 'setPolicy rules.locks', 'watchMany prefixes']),
+        'setPolicy rules.config', 'setPolicy rules.locks', 'watchMany prefixes',
+        'getRevision ?prefix', 'getLog ?prefix', 'getDiff ?prefix', 'listDeletedKeys ?prefix',
+        'listTags ?prefix']),
     'The response reports that it is absent; a condition would have made that a failure.': ([MISTYPED], [
         'transact then.get.key', 'transact else.get.key', 'transact then.delete.key',
         'transact else.delete.key']),
+    'The identity may have been removed since.': ([MISTYPED], ['getLog ?identity']),
     'The stream follows a session that may have just expired.': ([MISTYPED], ['getPulse ?session']),
 })
 

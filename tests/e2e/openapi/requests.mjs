@@ -108,7 +108,7 @@ export class Requests {
             const position = memory.recall('Position', chance);
             if (position) return position;
         }
-        if (['min_revision', 'since', 'revision', 'from', 'to'].includes(name)) return Math.min(memory.recall('Revision', chance) ?? 0, memory.applied);
+        if (['min_revision', 'since', 'revision', 'from', 'to', 'at', 'until'].includes(name)) return Math.min(memory.recall('Revision', chance) ?? 0, memory.applied);
         if (resumptions.includes(name)) return String(memory.recall('Revision', chance) ?? 1);
         return this.values.fit(schema, name);
     }

@@ -115,6 +115,16 @@ const rules = {
         if (!has(request, 'from')) return;
         for (const name of ['limit', 'cursor', 'keys_only']) drop(request, name);
     },
+    getRevision(request) {
+        if (has(request, 'key')) drop(request, 'prefix');
+    },
+    getLog(request) {
+        const since = request.query.find(([name]) => name === 'since');
+        if (has(request, 'until')) drop(request, 'since');
+        else if (since) set(request, 'since', since[1].split('.')[0]);  // Only a watch takes a position.
+    },
+    getDiff: goOnInItsList,
+    listDeletedKeys: goOnInItsList,
     rollBack(request) {
         if ('reason' in JSON.parse(request.body)) delete request.headers['Gavel-Reason'];
     },
@@ -211,6 +221,8 @@ const rules = {
         // A member would contact that address.
         delete body.keys_url;
         delete body.keys_ca;
+        if (body.grants?.length) body.grants = [{claims: {groups: 'a'}, policy: own.policy}];
+        if (body.name_claim) body.name_claim = 'email';
         if (body.token_ttl) body.token_ttl = chance.pick(['1s', '24h']);
         setBody(request, body);
     },

@@ -35,6 +35,7 @@ export class Values {
         const {chance} = this;
         const component = Document.nameOf(schema);
         if (component === 'Duration') return chance.pick(durations[label] ?? ['1s', '250ms']);
+        if (component === 'PointText') return chance.pick(['0', '1s', '2d', '2020-01-01T00:00:00Z', 'a']);
         if (component) {
             const recalled = chance.often(75) ? this.memory.recall(component, chance, this.record) : undefined;
             if (recalled !== undefined) return recalled;

@@ -44,7 +44,7 @@ TEST(PastKey, IsRefusedWhereItIsNotKnownOrYetToCome) {
     EXPECT_EQ(forgotten->json()["key"], "a");
     EXPECT_EQ(desk.get("/v1/config/a?revision=2")->answer->content(), "2");
     EXPECT_EQ(desk.get("/v1/config/a?revision=4")->code(), "future-revision");
-    EXPECT_EQ(desk.get("/v1/config/a?revision=x")->code(), "bad-parameter");
+    EXPECT_EQ(desk.get("/v1/config/a?revision=7x")->code(), "bad-parameter");
     EXPECT_EQ(desk.get("/v1/config/a?revision=3&wait=1s")->code(), "bad-parameter");
 }
 
@@ -360,7 +360,7 @@ TEST(RollBackResource, RefusesWhatIsNotFit) {
     desk.put("/v1/config/b", "1");
     for (const auto* body :
          {"", "{}", R"({"key":"a"})", R"({"to_revision":1})",
-          R"({"key":"a","prefix":"a","to_revision":1})", R"({"key":"a","to_revision":"1"})",
+          R"({"key":"a","prefix":"a","to_revision":1})", R"({"key":"a","to_revision":"1x"})",
           R"({"key":"a","to_revision":-1})", R"({"key":"a//b","to_revision":1})",
           R"({"key":1,"to_revision":1})", R"({"key":"a","to_revision":1,"reason":"\u0001"})",
           R"({"key":"a","to_revision":1,"author":"x"})"}) {

@@ -28,6 +28,7 @@ std::string body_for(const Route& route, std::string_view path) {
     if (!route.takes_body) return {};
     if (path == "/v1/members" && route.method == Method::put) return R"({"voters":[1]})";
     if (path == "/v1/watch") return R"({"prefixes":[""]})";
+    if (path == "/v1/apply") return R"({"prefix":"a/","keys":[{"key":"a","value":"1"}]})";
     if (path == "/v1/batch") return "GET /v1/config/a HTTP/1.1\r\n\r\n";
     if (path == "/v1/access/sign-in") return sign_in_body("s1");
     if (path.starts_with("/v1/access/issuers")) return issuer_body("s-${sub}");
@@ -50,6 +51,9 @@ RouteSample sample_of(const Route& route) {
     if (members && route.method != Method::get) target += "?force";
     if (path == "/page/{file}") target = "/page/gavel.css";
     if (!route.takes_body && (path == "/v1/watch" || path == "/v1/events")) target += "?prefix=";
+    if (path == "/v1/revision") target += "?at=0";
+    if (path == "/v1/diff") target += "?from=0";
+    if (path == "/v1/tags/{name}") target += "?prefix=a/";
     if (path == "/v1/history") target += "?key=a";
     if (path == "/v1/access/can") target += "?identity=anonymous&realm=config&verb=read";
     if (route.method == Method::remove && path.starts_with("/v1/locks")) target += "?token=1";

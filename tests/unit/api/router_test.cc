@@ -518,6 +518,74 @@ void see_history(Rounds& rounds) {
                R"({"key":"b","to_revision":)" + std::to_string(gone) + "}");
 }
 
+void see_points(Rounds& rounds) {
+    using M = Method;
+    Desk old;
+    Desk desk;
+    desk.gateway.raise_level();
+    for (const char* value : {"1", "2", "3"}) desk.put("/v1/config/a", value);
+    desk.transport.is_socket_operator = true;
+    desk.remove("/v1/history?key=a");
+    for (const std::string start :
+         {"/v1/revision?at=", "/v1/log?until=", "/v1/diff?from=", "/v1/config?revision=",
+          "/v1/watch?prefix=&since=", "/v1/events?prefix=&since="}) {
+        rounds.see(old, M::get, start + "1h");
+        rounds.see(desk, M::get, start + "none");
+        rounds.see(desk, M::get, start + "1h");
+    }
+    rounds.see(old, M::post, "/v1/watch?since=1h", R"({"prefixes":[""]})");
+    rounds.see(desk, M::post, "/v1/watch?since=none", R"({"prefixes":[""]})");
+    const std::string now =
+        std::to_string(desk.get("/v1/config")->json().at("revision").get<int>());
+    for (const std::string& target : {"/v1/revision?at=" + now, "/v1/diff?from=" + now,
+                                      std::string("/v1/log"), std::string("/v1/deleted")}) {
+        rounds.see(desk, M::get, target);
+        rounds.see_failures(desk, M::get, target);
+    }
+}
+
+void see_trees(Rounds& rounds) {
+    using M = Method;
+    const std::string tag = "/v1/tags/v?prefix=a/";
+    const auto tree = [](const std::string& value, const std::string& more = "") {
+        return R"({"prefix":"a/","keys":[{"key":"k","value":")" + value + R"("}])" + more + '}';
+    };
+    Desk desk({}, {.versions_per_key = 1});
+    desk.gateway.refuses_what_the_level_lacks = true;
+    rounds.see(desk, M::post, "/v1/apply", tree("1"));
+    rounds.see(desk, M::remove, tag);
+    desk.gateway.raise_level();
+    const auto first = desk.post("/v1/apply", tree("1"))->json().at("revision").dump();
+    for (const char* value : {"2", "3", "4"}) rounds.see(desk, M::post, "/v1/apply", tree(value));
+    rounds.see(desk, M::post, "/v1/apply", tree("5", R"(,"if_as_at":)" + first));
+    rounds.see(desk, M::post, "/v1/apply", tree("5", R"(,"if_as_at":"v")"));
+    rounds.see(desk, M::post, "/v1/apply", tree(std::string((1 << 20) + 1, 'x')));
+    rounds.see(desk, M::post, "/v1/apply", tree("5"), {{"content-encoding", "gzip"}});
+    rounds.see(desk, M::put, tag, R"({"revision":)" + first + '}');
+    rounds.see(desk, M::put, tag, "{}", {{"content-encoding", "gzip"}});
+    rounds.see(desk, M::put, "/v1/tags/v?prefix=b/");
+    for (int i = 0; i < 2; ++i) rounds.see(desk, M::put, tag);
+    desk.put("/v1/config/a/k", "5");
+    rounds.see(desk, M::post, "/v1/apply", tree("6", R"(,"if_as_at":"v")"));
+    rounds.see(desk, M::get, "/v1/tags");
+    for (int i = 0; i < 2; ++i) rounds.see(desk, M::remove, tag);
+    rounds.see_failures(desk, M::post, "/v1/apply", tree("6"));
+    rounds.see_failures(desk, M::get, "/v1/tags");
+    for (const M method : {M::put, M::remove}) {
+        rounds.see(desk, method, "/v1/tags/v");
+        for (const auto kind : {core::Failure::Kind::no_leader, core::Failure::Kind::timed_out}) {
+            desk.gateway.failure = core::Failure{kind};
+            rounds.see(desk, method, tag);
+        }
+        desk.gateway.failure.reset();
+        rounds.see_keys(method, tag);
+    }
+    rounds.see_keys(M::post, "/v1/apply", tree("6"));
+    desk.gateway.spares_room = true;
+    rounds.see(desk, M::post, "/v1/apply", tree("longer"));
+    rounds.see(desk, M::put, tag);
+}
+
 void see_schemas(Rounds& rounds) {
     using M = Method;
     const std::string target = "/v1/schemas/app/", numbers = R"({"type":"integer"})";
@@ -766,6 +834,8 @@ void see_tokens_and_limits(Rounds& rounds) {
         rounds.see(desk, M::post, "/v1/access/rotate", "", {admin, {"idempotency-key", "k"}});
     rounds.see(desk, M::post, "/v1/access/rotate", "{}", {admin, {"idempotency-key", "k"}});
     rounds.see(desk, M::post, "/v1/access/tokens", R"({"identity":"admin"})", {admin});
+    rounds.see(desk, M::get, "/v1/access/tokens");
+    rounds.see(desk, M::remove, "/v1/access/tokens/00000000000000ff");
     for (const char* key : {"a", "b", "c"})
         rounds.see(desk, M::remove, "/v1/history?key=a", "", {admin, {"idempotency-key", key}});
     desk.gateway.raise_level();
@@ -783,6 +853,8 @@ TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     see_batches(rounds);
     see_transactions(rounds);
     see_history(rounds);
+    see_points(rounds);
+    see_trees(rounds);
     see_schemas(rounds);
     see_quotas(rounds);
     see_levels(rounds);

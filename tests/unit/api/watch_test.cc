@@ -119,7 +119,7 @@ TEST(Watch, NeedsSomethingToWatch) {
     Desk desk;
     EXPECT_EQ(desk.get("/v1/watch")->code(), "bad-parameter");
     EXPECT_EQ(desk.get("/v1/watch?key=a//b")->code(), "bad-parameter");
-    EXPECT_EQ(desk.get("/v1/watch?prefix=&since=x")->code(), "bad-parameter");
+    EXPECT_EQ(desk.get("/v1/watch?prefix=&since=7x")->code(), "bad-parameter");
     EXPECT_EQ(desk.get("/v1/watch?prefix=&all=true")->code(), "unknown-parameter");
 }
 

@@ -209,7 +209,7 @@ TEST_F(Watch, BeginsWhereItIsToldOrNotAtAll) {
     EXPECT_EQ(ran.code, exit_error);
     EXPECT_THAT(ran.err, HasSubstr("other-cluster"));
     EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=a&since=9000.0badcafe&heartbeat=1s&values=base64");
-    EXPECT_EQ(run({"watch", "a", "--since", "x"}, {server.endpoint()}).code, exit_usage);
+    EXPECT_EQ(run({"watch", "a", "--since", "7x"}, {server.endpoint()}).code, exit_usage);
 }
 
 TEST_F(Watch, SaysWhenItIsAnotherClusterAndGoesOnWithThat) {
