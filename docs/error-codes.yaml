@@ -34,7 +34,7 @@ unauthenticated: >-
   credential.
 invalid-jwt: >-
   The JWT of a sign-in is malformed, expired, not signed by a key of a known issuer, meant for another audience,
-  or matches no rule. Get a fresh JWT, or ask an administrator to check the issuer.
+  or matches no rule or grant. Get a fresh JWT, or ask an administrator to check the issuer.
 forbidden: >-
   The caller, named in `identity`, is not allowed to do this; `reason` and `missing` say why. Ask an
   administrator for the permission.
@@ -56,6 +56,8 @@ quota-not-found: >-
   No quota is set for exactly this prefix, or for the whole cluster. List the quotas with `GET /v1/quotas`.
 schema-not-found: >-
   No schema is set for exactly this prefix. List the schemas with `GET /v1/schemas`.
+tag-not-found: >-
+  No tag of that name covers the key or prefix. List the tags with `gavel tag ls`.
 policy-not-found: >-
   The policy does not exist. Check its name, or create it first.
 identity-not-found: >-
@@ -97,8 +99,12 @@ key-not-ephemeral: >-
 key-is-ephemeral: >-
   A rollback cannot change a key that is or was ephemeral. It found only such keys, or one that has replaced an ordinary value.
   Put the old value yourself, or list the key in `except`.
+tag-exists: >-
+  The prefix already has a tag of that name. Choose another name, or set `replace` to move the tag.
+kept-by-tag: >-
+  A tag keeps an old value of the key, so its history was not erased. Remove the tag that `detail` names.
 too-much-at-once: >-
-  The request would delete, read or compare too much, and was not executed; `limit` names the limit and `most`
+  The request would write, delete, read or compare too much, and was not executed; `limit` names the limit and `most`
   gives its value. Split the request.
 epoch-mismatch: >-
   The membership has changed; `epoch` is the newest epoch. Review the members and retry.
@@ -158,7 +164,7 @@ idempotency-key-expired: >-
   was sent less than half of `retained_ms` ago, resend the write with the next sequence number and this
   response's `Gavel-Revision`; otherwise its outcome is unknown.
 rollback-too-large: >-
-  The rollback would change more than 10,000 keys, restore more than 4 MiB or examine more than 100,000 keys.
+  The rollback would change more than 20,000 keys, restore more than 16 MiB or examine more than 100,000 keys.
   Roll back smaller prefixes.
 schema-violation: >-
   The value does not match the schema of `key`. Correct the errors in `violations`, which lists up to ten.

@@ -4,6 +4,7 @@
 #include <limits>
 #include <variant>
 
+#include "statemachine/trees/tags.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {
@@ -93,6 +94,38 @@ void Archive::check_roll_back(const statemachine::RollBack& command,
     };
     expect(std::ranges::equal(then, now, same), "what was rolled back is as it was");
     if (!applied.events.empty()) reached_.count("roll back changed something");
+}
+
+void Archive::check_trees(const statemachine::Machine& machine, const statemachine::Entry& entry,
+                          const statemachine::Applied& applied) {
+    for (const auto& tag : machine.tags().list({})) {
+        if (applied.events.empty() && tag->id != applied.revision) continue;
+        expect(!machine.keys_at(tag->prefix, {}, 1, tag->revision).forgotten,
+               "a tag keeps its values");
+        check_list(machine, tag->prefix, 2, tag->revision);
+        reached_.count("tag read");
+    }
+    if (const auto* part = std::get_if<statemachine::StagePuts>(&entry.command))
+        staged_.emplace(applied.revision, part->puts);
+    const auto* tree = std::get_if<statemachine::ApplyTree>(&entry.command);
+    if (tree == nullptr || applied.repeated) return;
+    if (!std::holds_alternative<statemachine::TreeApplied>(applied.outcome))
+        return expect(applied.events.empty(), "an apply that is refused changes nothing");
+
+    const State before = state(tree->prefix, true, applied.revision - 1);
+    State wanted = tree->prunes ? State() : before;
+    auto puts = tree->puts;
+    for (const Revision part : tree->parts)
+        puts.insert(puts.end(), staged_.at(part).begin(), staged_.at(part).end());
+    for (const auto& put : puts) {
+        const auto old = before.find(put.key);
+        const bool is_same = old != before.end() && old->second.value == put.value.view();
+        wanted[put.key] =
+            is_same ? old->second : Written{std::string(put.value.view()), applied.revision};
+    }
+    expect(state(tree->prefix, true, applied.revision) == wanted,
+           "an apply writes exactly the differences from its tree");
+    if (!tree->parts.empty()) reached_.count("tree applied in parts");
 }
 
 }  // namespace gavel::simulation

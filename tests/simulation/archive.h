@@ -27,6 +27,10 @@ public:
     // It has just been executed: what it covers is as it was.
     void check_roll_back(const statemachine::RollBack& command,
                          const statemachine::Applied& applied) const;
+    // `machine` has just executed the entry. An apply leaves exactly its tree, and a tag stays
+    // readable.
+    void check_trees(const statemachine::Machine& machine, const statemachine::Entry& entry,
+                     const statemachine::Applied& applied);
 
 private:
     struct Written {
@@ -41,6 +45,7 @@ private:
     State state(std::string_view beginning, bool is_prefix, statemachine::Revision revision) const;
 
     Reached& reached_;
+    std::map<statemachine::Revision, std::vector<statemachine::PutOperation>> staged_;
     // None: deleted.
     std::map<std::string, std::map<statemachine::Revision, std::optional<Written>>> keys_;
 };

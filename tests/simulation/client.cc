@@ -185,6 +185,8 @@ void Client::act_on_the_past() {
     const std::string key = "p" + std::to_string(past_prng_.below(4));
     const std::uint64_t dice = past_prng_.below(10);
     if (dice < 4) return look_back();
+    const bool has_trees = world_.observer().machine().globals().level >= statemachine::tree_level;
+    if (has_trees && (dice == 4 || staged_part_ != 0)) return change_tree();
     if (dice < 7) {
         return change(statemachine::PutKey{
             .key = key,
@@ -194,7 +196,35 @@ void Client::act_on_the_past() {
     statemachine::RollBack back{.target = past_prng_.chance(50) ? "p" : key};
     back.is_prefix = back.target == "p";
     back.to = seen_revision_ - std::min(seen_revision_, past_prng_.below(80));
+    if (tagged_revision_ != 0 && past_prng_.chance(30)) back.to = tagged_revision_;
     change(back);
+}
+
+void Client::change_tree() {
+    using namespace statemachine;
+    const std::string tag = "t" + std::to_string(past_prng_.below(2));
+    const auto put = [this](const char* key) {
+        return PutOperation{.key = key, .value = std::to_string(past_prng_.below(3))};
+    };
+    const std::uint64_t dice = past_prng_.below(10);
+    if (dice < 1) return change(RemoveTag{tag, "p"});
+    if (dice < 4) {
+        return submit({.command = SetTag{.name = tag, .prefix = "p", .replaces = true},
+                       .done =
+                           [this](const core::Executed& executed) {
+                               if (const auto* set = std::get_if<TagSet>(&executed.outcome))
+                                   tagged_revision_ = set->revision;
+                           },
+                       .gave_up = [](bool) {}});
+    }
+    if (dice < 6 || staged_part_ != 0) {
+        ApplyTree tree{.prefix = "p", .puts = {put("p2")}, .prunes = past_prng_.chance(50)};
+        if (staged_part_ != 0) tree.parts = {std::exchange(staged_part_, 0)};
+        return change(tree);
+    }
+    submit({.command = StagePuts{"p", {put("p0"), put("p1")}},
+            .done = [this](const core::Executed& executed) { staged_part_ = executed.revision; },
+            .gave_up = [](bool) {}});
 }
 
 // What it changes is compared by the observer.

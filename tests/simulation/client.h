@@ -98,6 +98,7 @@ private:
     // The past. Of keys of its own where it changes any: what a roll back puts is none of the
     // values that a register is told of.
     void act_on_the_past();
+    void change_tree();
     void look_back();
     void change(statemachine::Command command);
 
@@ -160,6 +161,8 @@ private:
     bool busy_ = false;
     std::uint64_t last_value_ = 0;
     std::uint64_t seen_revision_ = 0;
+    statemachine::Revision tagged_revision_ = 0;  // This is that of the latest tag that it set.
+    statemachine::Revision staged_part_ = 0;      // Its next apply uses this.
     std::map<std::string, std::uint64_t> key_revisions_;
     std::optional<Session> session_;
     // Of what was added to a client's ways since seeds were first given names: by numbers of its

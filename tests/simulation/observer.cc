@@ -274,6 +274,7 @@ void Observer::execute(Slot slot, const statemachine::Entry& entry) {
     if (const auto* back = std::get_if<statemachine::RollBack>(&entry.command)) {
         archive_.check_roll_back(*back, applied);
     }
+    archive_.check_trees(machine_, entry, applied);
 }
 
 void Observer::tell(Revision slot, const statemachine::Entry& entry,
@@ -284,7 +285,8 @@ void Observer::tell(Revision slot, const statemachine::Entry& entry,
         "ChangeMembers", "PinMembers",    "AcquireLocks", "Transact",       "DeletePrefix",
         "RollBack",      "SetQuota",      "SetSchema",    "ExpireSessions", "RaiseLevel",
         "ChangeAccess",  "NoteTokenUses", "ErasePast",    "ConsulTransact", "EndKeyDelays",
-        "ResumeLocks"};
+        "ResumeLocks",   "StagePuts",     "DiscardPuts",  "ApplyTree",      "SetTag",
+        "RemoveTag"};
     static_assert(commands.size() == std::variant_size_v<statemachine::Command>,
                   "every command needs a name");
 

@@ -50,8 +50,16 @@ bool adds(const Command& command) {
     return std::holds_alternative<OpenSession>(command) ||
            std::holds_alternative<AcquireLock>(command) ||
            std::holds_alternative<AcquireLocks>(command) ||
+           std::holds_alternative<SetTag>(command) || std::holds_alternative<StagePuts>(command) ||
            (schema != nullptr && !schema->text.empty()) ||
            (quota != nullptr && quota->bounds.any());
+}
+
+std::int64_t bytes_under(std::string_view prefix,
+                         const std::map<std::string, std::int64_t>& sizes) {
+    std::int64_t bytes = 0;
+    for (const auto& [key, size] : sizes) bytes += key.starts_with(prefix) ? size : 0;
+    return bytes;
 }
 
 // The session that an acquire or an opening made; 0: none.
@@ -81,6 +89,7 @@ void Room::check(const Entry& entry, const Applied& applied) {
     check_growth(entry, changed);
     check_sessions(entry, applied);
     note(entry, applied);
+    note_trees(entry, applied);
     check_shown();
 }
 
@@ -97,6 +106,11 @@ void Room::check_refusal(const Entry& entry, const Outcome& outcome) const {
     expect(quota != quotas_.end(), "a write is refused by a quota that was set");
     const QuotaBounds& bounds = quota->second;
     Use used = use_of(exceeded->prefix), more = growth(exceeded->prefix, sizes);
+    if (const auto* tag = std::get_if<SetTag>(&entry.command)) {
+        more.bytes = bytes_under(exceeded->prefix, tagged(*tag, machine_.revision()));
+        if (tags_.contains(tag->name))
+            more.bytes -= bytes_under(exceeded->prefix, tags_.at(tag->name));
+    }
     std::optional<std::uint64_t> limit = bounds.keys;
     std::int64_t present = used.keys, asked = more.keys;
     if (exceeded->what == QuotaExceeded::What::bytes) {
@@ -196,6 +210,18 @@ void Room::note(const Entry& entry, const Applied& applied) {
     if (set->bounds.any()) quotas_[set->prefix] = set->bounds;
 }
 
+void Room::note_trees(const Entry& entry, const Applied& applied) {
+    if (const auto* part = std::get_if<StagePuts>(&entry.command))
+        staged_[applied.revision] = part->puts;
+    if (std::holds_alternative<TagSet>(applied.outcome)) {
+        const auto& tag = std::get<SetTag>(entry.command);
+        tags_[tag.name] = tagged(tag, applied.revision);
+    }
+    const auto* removal = std::get_if<RemoveTag>(&entry.command);
+    if (removal != nullptr && std::holds_alternative<Done>(applied.outcome))
+        tags_.erase(removal->name);
+}
+
 // What operators are shown is what there is.
 void Room::check_shown() const {
     std::size_t set = 0;
@@ -219,6 +245,7 @@ Room::Sizes Room::wanted(const Command& command) const {
     if (const auto* gone = std::get_if<DeleteKey>(&command)) return {{gone->key, 0}};
     if (const auto* transact = std::get_if<Transact>(&command)) return wanted(*transact);
     if (const auto* back = std::get_if<RollBack>(&command)) return wanted(*back);
+    if (const auto* tree = std::get_if<ApplyTree>(&command)) return wanted(*tree);
     Sizes sizes;
     if (const auto* gone = std::get_if<DeletePrefix>(&command)) remove_all(sizes, gone->key);
     if (const auto* consul = std::get_if<ConsulTransact>(&command)) {
@@ -254,6 +281,23 @@ Room::Sizes Room::wanted(const RollBack& command) const {
         sizes[key] = size_of(then);
     }
     return sizes;
+}
+
+Room::Sizes Room::wanted(const ApplyTree& command) const {
+    Sizes sizes;
+    for (const auto& [key, value] : values_) {
+        if (command.prunes && key.starts_with(command.prefix)) sizes[key] = 0;
+    }
+    for (const Revision part : command.parts) {
+        for (const auto& put : staged_.at(part)) sizes[put.key] = size_of_put(put);
+    }
+    for (const auto& put : command.puts) sizes[put.key] = size_of_put(put);
+    return sizes;
+}
+
+Room::Sizes Room::tagged(const SetTag& command, Revision revision) const {
+    return wanted(RollBack{
+        .target = command.prefix, .is_prefix = true, .to = command.revision.value_or(revision)});
 }
 
 // The key and those below it, also what was put there just before.
@@ -297,6 +341,7 @@ Room::Use Room::use_of(std::string_view prefix) const {
         ++use.keys;
         use.bytes += size_of(at->second);
     }
+    for (const auto& [name, sizes] : tags_) use.bytes += bytes_under(prefix, sizes);
     return use;
 }
 

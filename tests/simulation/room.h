@@ -49,6 +49,10 @@ private:
     Sizes wanted(const statemachine::Command& command) const;
     Sizes wanted(const statemachine::Transact& command) const;
     Sizes wanted(const statemachine::RollBack& command) const;
+    Sizes wanted(const statemachine::ApplyTree& command) const;
+    // Returns the keys that the tag would keep, were it set at this revision.
+    Sizes tagged(const statemachine::SetTag& command, statemachine::Revision revision) const;
+    void note_trees(const statemachine::Entry& entry, const statemachine::Applied& applied);
     void remove_all(Sizes& sizes, const std::string& key) const;
     bool holds(const statemachine::Compare& compare) const;
     Value present(const std::string& key) const;
@@ -61,6 +65,8 @@ private:
     std::map<std::string, Value> values_;
     std::map<std::string, std::map<statemachine::Revision, Value>> past_;  // Null: deleted.
     std::set<statemachine::SessionId> sessions_;
+    std::map<std::string, Sizes> tags_;  // By name, because all have the same prefix.
+    std::map<statemachine::Revision, std::vector<statemachine::PutOperation>> staged_;
 };
 
 }  // namespace gavel::simulation

@@ -60,7 +60,7 @@ inline constexpr auto timed_limits =
          {"idempotency_least_ms", &Limits::idempotency_least_ms}});
 inline constexpr std::size_t access_limits = 4;
 inline constexpr std::size_t sequence_limits = 8;
-inline constexpr std::size_t log_limits = 1;
+inline constexpr std::size_t log_limits = 7;
 static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits +
                                      sequence_limits + log_limits),
               "a new limit needs its name here");
@@ -100,7 +100,15 @@ void for_each_sequence_limit(Visit visit) {
 // Visits the limits of level 9.
 template <class Visit, class Of = Limits>
 void for_each_log_limit(Visit visit) {
-    if constexpr (requires { &Of::segment_bytes; }) visit("segment_bytes", &Of::segment_bytes);
+    if constexpr (requires { &Of::segment_bytes; }) {
+        visit("segment_bytes", &Of::segment_bytes);
+        visit("tree_keys", &Of::tree_keys);
+        visit("tree_bytes", &Of::tree_bytes);
+        visit("tags", &Of::tags);
+        visit("tagged_bytes", &Of::tagged_bytes);
+        visit("staged_bytes", &Of::staged_bytes);
+        visit("staged_ms", &Of::staged_ms);
+    }
 }
 
 // Returns whether a command, or a part of one, has a name that only level 8 allows.

@@ -60,6 +60,7 @@ public:
         set_up(Method::put, "/v1/locks/t/lock", R"({"session":"@own","metadata":{"hidden":1}})");
         set_up(Method::put, "/v1/locks/t/busy?ttl=1m");
         set_up(Method::put, "/v1/schemas/t/typed/", R"({"title":"hidden"})");
+        set_up(Method::put, "/v1/tags/hidden?prefix=t/");
         set_up(Method::put, "/v1/quotas/t/", R"({"keys":999})");
         set_up(Method::put, "/v1/access/policies/hidden", R"({"rules":[{"members":"read"}]})");
         set_up(Method::put, "/v1/access/identities/hidden", R"({"certificates":["cn:hidden"]})");

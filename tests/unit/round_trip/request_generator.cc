@@ -45,6 +45,10 @@ DrawnRequest RequestGenerator::next(const Machine& state) {
         consul_request(state);
         return std::move(drawn_);
     }
+    if (state.globals().level >= statemachine::tree_level && prng_.chance(10)) {
+        change_tree();
+        return std::move(drawn_);
+    }
     const bool knows_access = state.globals().level >= statemachine::access_level;
     switch (prng_.below(knows_access ? 19 : 16)) {
         case 16:
@@ -386,6 +390,22 @@ void RequestGenerator::roll_back(const Machine& state) {
     add_guard(state);
 }
 
+void RequestGenerator::change_tree() {
+    if (prng_.chance(50)) {
+        const std::string tag(around(1, statemachine::tag_name_bytes_max), 't');
+        drawn_.request = {.method = prng_.chance(70) ? Method::put : Method::remove,
+                          .target = "/v1/tags/" + tag + "?prefix=t/"};
+        return;
+    }
+    const auto put =
+        field("key", text_of(std::to_string(prng_.below(3)))) + ',' +
+        field("value", text_of(std::string(around(0, statemachine::value_bytes_max), 'v')));
+    drawn_.request = {.method = Method::post,
+                      .target = "/v1/apply",
+                      .body = R"({"prefix":"t/","prune":true,"keys":[{)" + put + "}]}"};
+    if (prng_.chance(50)) add_header("gavel-reason", text(statemachine::label_bytes_max));
+}
+
 // Some schemas apply to keys whose values are not JSON.
 void RequestGenerator::set_schema() {
     const std::string target = "/v1/schemas/" + name(prng_.chance(30) ? 'k' : 's');
@@ -568,6 +588,12 @@ statemachine::Command RequestGenerator::internal_command(const Machine& state) {
     const auto waiters = state.waiters();
     const auto delayed = state.delayed_locks();
     if (const auto ends = state.ends_of_key_delays(); !ends.empty()) return ends.front();
+    if (state.globals().level >= tree_level && prng_.chance(20)) {
+        const std::string prefix = std::string(key_name_bytes_max - 2, 't') + '/';
+        if (prng_.chance(50))
+            return DiscardPuts{prefix, std::vector<Revision>(staged_parts_max, 1)};
+        return StagePuts{prefix, {{prefix + 'k', std::string(value_bytes_max, 'v')}}};
+    }
     switch (prng_.below(state.globals().level < access_level ? 7 : 8)) {
         case 7:
             return NoteTokenUses{std::vector<TokenId>(noted_tokens_max, ~TokenId{0})};

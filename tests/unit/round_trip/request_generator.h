@@ -52,6 +52,7 @@ private:
     void delete_key(const statemachine::Machine& state);
     void transact(const statemachine::Machine& state);
     void roll_back(const statemachine::Machine& state);
+    void change_tree();
     void set_schema();
     void set_quota();
     void change_members(const statemachine::Machine& state);

@@ -19,6 +19,10 @@ Entry Chance::entry(const Machine& machine) {
     if (level_ > first_level) add_level_2(machine, entry);
     // Before the caller is drawn, who has to fit the command.
     if (machine.globals().level >= consul_level) add_level_6(machine, entry);
+    const bool is_replaceable = std::holds_alternative<DeleteKey>(entry.command) ||
+                                std::holds_alternative<PutKey>(entry.command);
+    if (machine.globals().level >= tree_level && is_replaceable && percent(35))
+        entry.command = tree_command(machine);
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
     if (machine.globals().level >= graceful_locks_level) add_level_5(entry);
@@ -46,7 +50,10 @@ void Chance::add_level_2(const Machine& machine, Entry& entry) {
         entry.reading = {reading_.ballot - (prng_.chance(4) ? 1 : 0), reading_.at};
     if (prng_.chance(3)) entry.stamp = static_cast<TimeMs>(prng_.below(3)) * 9'000;
 
-    if (auto* schema = std::get_if<SetSchema>(&entry.command)) schema->only_replaces = percent(30);
+    if (auto* schema = std::get_if<SetSchema>(&entry.command)) {
+        schema->only_replaces = percent(30);
+        schema->is_extended = globals.level >= extended_schema_level && percent(50);
+    }
     if (auto* quota = std::get_if<SetQuota>(&entry.command)) quota->only_replaces = percent(30);
     auto* members = std::get_if<ChangeMembers>(&entry.command);
     if (members == nullptr) return;
@@ -156,6 +163,38 @@ void Chance::add_level_9(Entry& entry) {
     for_each_put(entry.command, [this](auto& put) {
         if (percent(30)) put.form = static_cast<ValueForm>(1 + prng_.below(3));
     });
+}
+
+Command Chance::tree_command(const Machine& machine) {
+    const auto recent = [&](Revision span) {
+        return machine.revision() + 1 - prng_.below(std::min(machine.revision(), span) + 1);
+    };
+    std::vector<PutOperation> puts;
+    while (percent(65)) {
+        const std::string key = key_name(machine);
+        puts.push_back({.key = key, .value = name("v", 2), .schema = schema_of(machine, key)});
+    }
+    switch (prng_.below(8)) {
+        case 0:
+            return StagePuts{"key/", puts};
+        case 1:
+            return DiscardPuts{"key/", {recent(9)}};
+        case 2:
+        case 3:
+            return SetTag{name("t", 3), "key/",
+                          percent(40) ? std::optional(recent(30)) : std::nullopt, percent(50)};
+        case 4:
+            return RemoveTag{name("t", 3), "key/"};
+        default:
+            break;
+    }
+    ApplyTree tree{.prefix = "key/", .puts = puts, .prunes = percent(50)};
+    for (const Row& row : machine.rows()) {
+        const auto* part = std::get_if<Ptr<StagedPart>>(&row.value);
+        if (part != nullptr && percent(70)) tree.parts.push_back((*part)->id);
+    }
+    if (percent(30)) tree.if_as_at = recent(9);
+    return tree;
 }
 
 // Usually a client's next write. Some are retries, delayed attempts, or have a revision that is

@@ -49,7 +49,13 @@ inline constexpr Limits tight{.sessions = 5,
                               .history_gaps = 4,
                               .operator_reserve = 1,
                               .issuers = 2,
-                              .segment_bytes = 300};
+                              .segment_bytes = 300,
+ .tree_keys = 3,
+ .tree_bytes = 30,
+ .tags = 2,
+ .tagged_bytes = 1'200,
+ .staged_bytes = 100,
+ .staged_ms = 400};
 
 // Random commands over a handful of names, sessions and tokens, many of them senseless, some of
 // them repeats.
@@ -88,6 +94,7 @@ private:
     void add_level_6(const Machine& machine, Entry& entry);
     void add_level_8(const Machine& machine, Entry& entry);
     void add_level_9(Entry& entry);
+    Command tree_command(const Machine& machine);
     std::string sequenced_key(const Machine& machine);
     ConsulOperation consul_operation(const Machine& machine);
     Caller caller(const Machine& machine, SessionId session);

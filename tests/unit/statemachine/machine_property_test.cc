@@ -191,7 +191,8 @@ TEST_P(RandomCommands, HaveNoEffectWhenRepeated) {
         for (const Row& row : again.changed) {
             if (row.key.table == Table::gaps) continue;  // They record what has expired.
             ASSERT_TRUE(row.key.table == Table::idempotency || row.key.table == Table::writes ||
-                        row.key.table == Table::versions || row.key.table == Table::history);
+                        row.key.table == Table::versions || row.key.table == Table::history ||
+                        row.key.table == Table::staged);
             ASSERT_TRUE(std::holds_alternative<std::monostate>(row.value));
         }
         if (again.changed.empty()) {

@@ -206,6 +206,26 @@ void print_renewals(FormatLevel level) {
     for (char jwt = 'c'; jwt < 'j'; ++jwt) sign_in(jwt, true);
 }
 
+void print_trees(FormatLevel level) {
+    constexpr TokenId team = TenantScript::team;
+    TenantScript script("trees", {.tree_keys = 2, .tree_bytes = 4}, level);
+    const Revision part = script.run(team, StagePuts{"team/", {{"team/a", "1"}}});
+    Script::restart();
+    const Revision first = script.run(team, ApplyTree{"team/", {part}, {{"team/b", "2"}}}, "k");
+    script.run(team, SetTag{"good", "team/"}, "l");
+    script.run(team, SetTag{"good", "team/"}, "m");
+    script.run(team, ApplyTree{"other/", {}, {{"other/a", "1"}}});
+    script.run(team, ApplyTree{"team/", {}, {{"team/a", "12345"}}});
+    script.run(team, ApplyTree{"team/", {}, {{"team/c", "3"}}, true, first});
+    script.run(team, ApplyTree{"team/", {}, {{"team/c", "4"}}, true, first});
+    script.run(team, StagePuts{"team/", {{"team/abandoned", "1"}}});
+    script.wait(DurationMs{31} * 24 * 3'600'000);
+    script.run(TenantScript::socket, ErasePast{"team/a"});
+    Script::restart();
+    script.run(TenantScript::socket, RollBack{.target = "team/", .is_prefix = true, .to = first});
+    script.run(team, RemoveTag{"good", "team/"});
+}
+
 }  // namespace
 
 void print_tenant_scripts(FormatLevel level) {
@@ -218,6 +238,7 @@ void print_tenant_scripts(FormatLevel level) {
     if (level < one_holder_level) return;
     print_interventions(level);
     print_renewals(level);
+    print_trees(level);
 }
 
 }  // namespace gavel::levels
