@@ -36,7 +36,7 @@ struct Refusal {
     std::string why{};
 };
 
-[[noreturn]] void refuse(const SchemaPlace& place, const std::string& why) {
+[[noreturn]] void refuse_schema(const SchemaPlace& place, const std::string& why) {
     throw Refusal{
         (place.at.empty() ? std::string("the schema") : "the schema at '" + place.at + "'") + ' ' +
         why};
@@ -53,29 +53,31 @@ void require_basic_keyword(const json& schema, const std::string& keyword, const
     const json& value = schema.at(keyword);
     const bool is_draft_07 = place.draft == SchemaDraft::draft_07;
     if (!is_draft_07 && place.draft != SchemaDraft::draft_2020)
-        refuse({}, "has an unsupported $schema; the supported drafts are draft-07 and 2020-12");
+        refuse_schema({},
+                      "has an unsupported $schema; the supported drafts are draft-07 and 2020-12");
     if (is_among(keyword, {"unevaluatedProperties", "unevaluatedItems", "$anchor", "$dynamicAnchor",
                            "$recursiveAnchor", "$vocabulary"}))
-        refuse(place, "uses an unsupported keyword");
+        refuse_schema(place, "uses an unsupported keyword");
     if (!is_root && is_among(keyword, {"$schema", "$id"}))
-        refuse(place, "is not allowed: $schema and $id are supported only at the root");
+        refuse_schema(place, "is not allowed: $schema and $id are supported only at the root");
     if (value.is_boolean() && is_among(keyword, {"exclusiveMinimum", "exclusiveMaximum"}))
-        refuse(place, "must be a number");
+        refuse_schema(place, "must be a number");
     if (is_draft_07 && is_among(keyword, {"prefixItems", "minContains", "maxContains",
                                           "dependentRequired", "dependentSchemas"}))
-        refuse(place, "uses a keyword that draft-07 does not define");
+        refuse_schema(place, "uses a keyword that draft-07 does not define");
     if (!is_draft_07 && (is_among(keyword, {"additionalItems", "dependencies"}) ||
                          (keyword == "items" && value.is_array()))) {
-        refuse(place,
-               "uses a form that draft 2020-12 does not define; use prefixItems and items, or "
-               "dependentRequired and dependentSchemas");
+        refuse_schema(
+            place,
+            "uses a form that draft 2020-12 does not define; use prefixItems and items, or "
+            "dependentRequired and dependentSchemas");
     }
     if (is_draft_07 && schema.contains("$ref") && !keyword.starts_with('$') &&
         keyword != "definitions")
-        refuse(place, "is a sibling of $ref, which draft-07 ignores");
+        refuse_schema(place, "is a sibling of $ref, which draft-07 ignores");
     if (keyword == "$ref" && value.is_string() && value != "#" &&
         !value.get_ref<const std::string&>().starts_with("#/"))
-        refuse(place, "is not supported: a reference must be # followed by a JSON pointer");
+        refuse_schema(place, "is not supported: a reference must be # followed by a JSON pointer");
 }
 
 // Collects what a schema states but validation ignores.
@@ -123,8 +125,8 @@ public:
             const Reference reference = std::move(references_[i]);
             const auto target = resources_.resolve(reference.uri, reference.at);
             if (!target) {
-                refuse(reference.at,
-                       "refers to '" + shortened(reference.uri) + "', " + target.error().why);
+                refuse_schema(reference.at, "refers to '" + shortened(reference.uri) + "', " +
+                                                target.error().why);
             }
             reference.from->reference = compile_at(*target->schema, target->place);
         }
@@ -140,8 +142,8 @@ private:
             is_extended_ ? JsonSchema::extended_size_max : JsonSchema::size_max;
         size_ += size;
         if (size_ > size_max) {
-            refuse({}, "is too large: it has more than " + std::to_string(size_max) +
-                           " subschemas and pattern steps");
+            refuse_schema({}, "is too large: it has more than " + std::to_string(size_max) +
+                                  " subschemas and pattern steps");
         }
     }
 
@@ -157,9 +159,9 @@ private:
             node.constant = schema.get<bool>();
             return &node;
         }
-        if (!schema.is_object()) refuse(outer, "must be an object or a boolean");
+        if (!schema.is_object()) refuse_schema(outer, "must be an object or a boolean");
         const auto inner = resources_.enter(schema, outer, is_extended_);
-        if (!inner) refuse(outer, inner.error().why);
+        if (!inner) refuse_schema(outer, inner.error().why);
         for (const auto& [keyword, value] : schema.items()) {
             const SchemaPlace at = inner->within(keyword);
             if (is_annotation(keyword)) {
@@ -192,12 +194,12 @@ private:
     void read_unknown(const std::string& keyword, const SchemaPlace& at) {
         // Without their targets, these would accept every value.
         if (is_among(keyword, {"$dynamicRef", "$recursiveRef"}))
-            refuse(at, "uses an unsupported keyword; use $ref");
+            refuse_schema(at, "uses an unsupported keyword; use $ref");
         if (const auto intended = intended_keyword(keyword)) {
-            refuse(at, "uses an unsupported keyword; write '" + std::string(*intended) +
-                           "', or begin the name of your own keyword with 'x-'");
+            refuse_schema(at, "uses an unsupported keyword; write '" + std::string(*intended) +
+                                  "', or begin the name of your own keyword with 'x-'");
         }
-        if (!is_extended_) refuse(at, "uses an unsupported keyword");
+        if (!is_extended_) refuse_schema(at, "uses an unsupported keyword");
         ignored_.add("keyword", keyword, at);
     }
 
@@ -277,7 +279,7 @@ private:
             made(node.of_number).below =
                 exclusive_bound(schema, "maximum", value, at).value_or(Node::OfNumber::endless);
         } else if (keyword == "multipleOf") {
-            if (number(value, at) <= 0) refuse(at, "must be a number greater than 0");
+            if (number(value, at) <= 0) refuse_schema(at, "must be a number greater than 0");
             auto& multiple = made(made(node.of_number).multiple);
             multiple.of = decimal_of(value);
             write_canonical(value, multiple.shown);
@@ -299,7 +301,7 @@ private:
             if (!value.is_array()) {
                 made(node.of_array).items = compile_at(value, at);
             } else if (schema.contains("prefixItems")) {
-                refuse(at, "must not be an array next to prefixItems");
+                refuse_schema(at, "must not be an array next to prefixItems");
             } else {
                 schemas(value, at, made(node.of_array).prefix_items);
             }
@@ -315,7 +317,7 @@ private:
         } else if (keyword == "maxItems") {
             made(node.of_array).items_max = count(value, at);
         } else if (keyword == "uniqueItems") {
-            if (!value.is_boolean()) refuse(at, "must be true or false");
+            if (!value.is_boolean()) refuse_schema(at, "must be true or false");
             made(node.of_array).unique_items = value.get<bool>();
         } else if (keyword == "contains") {
             made(node.of_array).contains = compile_at(value, at);
@@ -372,7 +374,8 @@ private:
     }
 
     bool schemas(const json& value, const SchemaPlace& at, std::vector<Node::To>& into) {
-        if (!value.is_array() || value.empty()) refuse(at, "must be a non-empty array of schemas");
+        if (!value.is_array() || value.empty())
+            refuse_schema(at, "must be a non-empty array of schemas");
         for (std::size_t i = 0; i < value.size(); ++i) {
             into.push_back(compile_at(value[i], at.within(std::to_string(i))));
         }
@@ -381,7 +384,7 @@ private:
 
     // Its members come in the order of their names.
     static const json& object(const json& value, const SchemaPlace& at) {
-        if (!value.is_object()) refuse(at, "must be an object");
+        if (!value.is_object()) refuse_schema(at, "must be an object");
         return value;
     }
 
@@ -394,7 +397,7 @@ private:
     }
 
     void read_enum(Node::Listed& listed, const json& list, const SchemaPlace& at) {
-        if (!list.is_array()) refuse(at, "must be an array");
+        if (!list.is_array()) refuse_schema(at, "must be an array");
         auto& all = listed.one_of_these.emplace();
         all.reserve(list.size());
         for (const auto& each : list) all.push_back(canonical(each));
@@ -422,38 +425,39 @@ private:
         if (!value.get<bool>()) return std::nullopt;
         const auto bound = schema.find(inclusive);
         if (bound == schema.end() || !bound->is_number())
-            refuse(at, "must be a number, or have a number in '" + inclusive + "' next to it");
+            refuse_schema(at,
+                          "must be a number, or have a number in '" + inclusive + "' next to it");
         return number(*bound, at);
     }
 
     static void read_types(Node& node, const json& value, const SchemaPlace& at) {
         const json list = value.is_array() ? value : json::array({value});
-        if (list.empty()) refuse(at, "must name at least one type");
+        if (list.empty()) refuse_schema(at, "must name at least one type");
         for (const auto& each : list) {
             const auto found = std::ranges::find_if(json_type_names,
                                                     [&](const char* name) { return each == name; });
-            if (found == json_type_names.end()) refuse(at, "names an unknown type");
+            if (found == json_type_names.end()) refuse_schema(at, "names an unknown type");
             node.types |= static_cast<std::uint8_t>(1U << (found - json_type_names.begin()));
         }
     }
 
     static long double number(const json& value, const SchemaPlace& at) {
-        if (!value.is_number()) refuse(at, "must be a number");
+        if (!value.is_number()) refuse_schema(at, "must be a number");
         return value.get<long double>();
     }
     static std::uint64_t count(const json& value, const SchemaPlace& at) {
         const long double given = number(value, at);
         if (given < 0 || given > 9007199254740991.0L || std::floor(given) != given) {
-            refuse(at, "must be a non-negative integer");
+            refuse_schema(at, "must be a non-negative integer");
         }
         return static_cast<std::uint64_t>(given);
     }
     static std::string text(const json& value, const SchemaPlace& at) {
-        if (!value.is_string()) refuse(at, "must be a string");
+        if (!value.is_string()) refuse_schema(at, "must be a string");
         return value.get<std::string>();
     }
     static std::vector<std::string> texts(const json& value, const SchemaPlace& at) {
-        if (!value.is_array()) refuse(at, "must be an array");
+        if (!value.is_array()) refuse_schema(at, "must be an array");
         std::vector<std::string> all;
         for (const auto& each : value) all.push_back(text(each, at));
         return all;
@@ -461,7 +465,7 @@ private:
     Pattern pattern(const std::string& text, const SchemaPlace& at) {
         auto compiled = Pattern::compile(
             text, is_extended_ ? Pattern::Syntax::extended : Pattern::Syntax::basic);
-        if (!compiled) refuse(at, "has a pattern that " + compiled.error().why);
+        if (!compiled) refuse_schema(at, "has a pattern that " + compiled.error().why);
         grow(compiled->size());
         return *std::move(compiled);
     }
@@ -483,7 +487,8 @@ private:
             ahead.pop_back();
             const auto [at, fresh] = done.emplace(next, false);
             if (!fresh && !at->second)
-                refuse({}, "contains a circular reference that never descends into the value");
+                refuse_schema({},
+                              "contains a circular reference that never descends into the value");
             if (fresh) way.emplace_back(next, next->in_place());
         }
     }

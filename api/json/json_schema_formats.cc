@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <string>
 #include <vector>
 
 #include "api/json/uri.h"
+#include "base/text_format.h"
 
 namespace gavel::api {
 namespace {
@@ -20,10 +20,7 @@ unsigned digits_at(std::string_view text, std::size_t at, std::size_t count = 2)
 }
 
 bool is_calendar_day(std::string_view date) {
-    return std::chrono::year_month_day(std::chrono::year(static_cast<int>(digits_at(date, 0, 4))),
-                                       std::chrono::month(digits_at(date, 5)),
-                                       std::chrono::day(digits_at(date, 8)))
-        .ok();
+    return parse_utc(date.substr(0, 10), "%E4Y-%m-%d").has_value();
 }
 
 // A leap second is the last second of a day in UTC.

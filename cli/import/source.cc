@@ -365,7 +365,7 @@ std::vector<std::string> read_znode(ZooSession& session, const std::string& path
     return children;
 }
 
-SourceKeys read_tree(ZooSession& session, const std::string& chroot, const std::string& root) {
+SourceKeys read_znodes(ZooSession& session, const std::string& chroot, const std::string& root) {
     if (!chroot.empty() && session.request(ZooSession::get_data, "/").first == ZooSession::no_node)
         throw CommandFailure("the chroot " + chroot + " does not exist");
     SourceKeys keys;
@@ -461,7 +461,7 @@ SourceKeys read_zookeeper(const std::string& address, const std::string& root) {
             errors += (errors.empty() ? "" : "; ") + subject + failure.message;
             continue;
         }
-        return explained(subject, "", [&] { return read_tree(session, parsed.chroot, root); });
+        return explained(subject, "", [&] { return read_znodes(session, parsed.chroot, root); });
     }
     throw CommandFailure(errors);
 }

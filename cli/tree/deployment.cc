@@ -192,6 +192,8 @@ int deploy(const Context& context, const Deployment& deployment, const DeployOpt
                               suggested_command(context, {"diff", options.prefix, "--from",
                                                           std::to_string(*if_as_at)})};
         }
+        if (response.error().code == "value-not-json")
+            failure.advice = {"gavel apply stores such a file as text with --as-text GLOB"};
         throw failure;
     }
     const JsonDocument document(std::move(response->body));

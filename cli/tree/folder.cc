@@ -40,14 +40,18 @@ bool is_repository_name(std::string_view segment) {
 }
 
 // Looks only at the last segment of the relative `name`, and at the name as a whole.
+// A glob matches the last segment of the name, or all of it.
+bool matches_any_glob(const std::vector<std::string>& globs, const std::string& name) {
+    return std::ranges::any_of(globs, [&name](const std::string& glob) {
+        return ::fnmatch(glob.c_str(), name.c_str() + (name.rfind('/') + 1), 0) == 0 ||
+               ::fnmatch(glob.c_str(), name.c_str(), FNM_PATHNAME) == 0;
+    });
+}
+
 bool skips_entry(const FolderRules& rules, const std::string& name) {
     const char* const segment = name.c_str() + (name.rfind('/') + 1);
     const auto is_by_product = [&](const char* glob) { return ::fnmatch(glob, segment, 0) == 0; };
-    const auto is_excluded = [&](const std::string& glob) {
-        return ::fnmatch(glob.c_str(), segment, 0) == 0 ||
-               ::fnmatch(glob.c_str(), name.c_str(), FNM_PATHNAME) == 0;
-    };
-    return is_repository_name(segment) || std::ranges::any_of(rules.excluded, is_excluded) ||
+    return is_repository_name(segment) || matches_any_glob(rules.excluded, name) ||
            (!rules.takes_all && std::ranges::any_of(by_product_patterns, is_by_product));
 }
 
@@ -73,8 +77,11 @@ public:
         root_ = resolve("", given_);
         visit_folder("", root_);
         for (File& file : files_) {
-            std::string bytes = contents(file);
-            folder_.tree.values.emplace(std::move(file.name), TreeValue{.bytes = std::move(bytes)});
+            TreeValue value{.bytes = contents(file)};
+            if (matches_any_glob(rules_.as_text, file.name))
+                value.content_type =
+                    valid_utf8(value.bytes) ? "text/plain; charset=utf-8" : "text/plain";
+            folder_.tree.values.emplace(std::move(file.name), std::move(value));
         }
         // Kubernetes and `gavel export --watch` switch a link, and then delete the old files.
         for (const Link& link : links_) {
@@ -263,6 +270,10 @@ void add_folder_options(Command& command, FolderRules& rules) {
     command
         .add_each("--exclude", exclude,
                   "Ignore the files and keys that match, such as '*.md'; may be repeated")
+        ->type_name("GLOB");
+    command
+        .add_list("--as-text", rules.as_text,
+                  "Store the files that match as text, such as JSON with comments; may be repeated")
         ->type_name("GLOB");
     command.add_flag("--no-skip", rules.takes_all,
                      "Also read editor backups and files such as .gitignore, but never .git");

@@ -16,6 +16,7 @@ struct FolderRules {
     bool takes_all = false;      // Backups and the files of other tools are keys, too.
     bool follows_links = false;  // A symbolic link may lead out of the folder.
     std::vector<std::string> excluded{};
+    std::vector<std::string> as_text{};  // These files are text, whatever their extension.
 
     // Returns whether a file with this relative name would be skipped, or one of its folders.
     bool skips(std::string_view name) const;

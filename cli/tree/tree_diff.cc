@@ -130,6 +130,7 @@ DiffSides read_tree_and_folder(const Context& context, const DiffOptions& option
     report_names(context, "skipped", folder.skipped);
     // An apply takes the content type from the extension, so another type is drift, too.
     for (auto& [name, value] : folder.tree.values) {
+        if (!value.content_type.empty()) continue;
         const ValueSyntax syntax = syntax_of_name(name);
         if (syntax != ValueSyntax::json || !value.bytes.starts_with(utf8_byte_order_mark))
             value.content_type = type_of_syntax(syntax);

@@ -8,10 +8,18 @@
 #include "base/invariant.h"
 #include "statemachine/access/access_draft.h"
 #include "statemachine/access/people.h"
+#include "statemachine/access/tokens.h"
 #include "statemachine/keys/keys.h"
 
 namespace gavel::statemachine {
 namespace {
+
+bool are_people_consistent(const AccessState& state) {
+    for (const auto& [name, identity] : state.identities) {
+        if (!is_consistent_person(state, *identity)) return false;
+    }
+    return true;
+}
 
 // Describes the credentials that operators have, apart from the Unix socket. Sign-in tokens do not
 // count, because they depend on a platform outside the cluster.
@@ -287,7 +295,7 @@ void AccessRegistry::remove_spent_invitations(Step& step, const std::vector<Memb
 
 bool AccessRegistry::finish_load() {
     AccessDraft draft(std::exchange(loaded_, {}));
-    if (!draft.rebuild_indexes()) return false;
+    if (!draft.rebuild_indexes() || !are_people_consistent(*draft)) return false;
     Rows unchanged;
     state_ = draft.publish(unchanged);
     return true;
@@ -304,7 +312,8 @@ void AccessRegistry::append_rows(std::vector<Row>& rows) const {
 void AccessRegistry::check_invariants() const {
     if (!state_->is_on()) return;
     AccessDraft rebuilt(*state_);
-    invariant(rebuilt.rebuild_indexes() && rebuilt->certificates == state_->certificates &&
+    invariant(rebuilt.rebuild_indexes() && are_people_consistent(*rebuilt) &&
+                  rebuilt->certificates == state_->certificates &&
                   rebuilt->tokens_by_identity == state_->tokens_by_identity &&
                   rebuilt->tokens_by_expiry == state_->tokens_by_expiry &&
                   rebuilt->people == state_->people && rebuilt->idle_people == state_->idle_people,

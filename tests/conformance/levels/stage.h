@@ -60,7 +60,7 @@ inline constexpr auto timed_limits =
          {"idempotency_least_ms", &Limits::idempotency_least_ms}});
 inline constexpr std::size_t access_limits = 4;
 inline constexpr std::size_t sequence_limits = 8;
-inline constexpr std::size_t log_limits = 7;
+inline constexpr std::size_t log_limits = 10;
 static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits +
                                      sequence_limits + log_limits),
               "a new limit needs its name here");
@@ -102,6 +102,9 @@ template <class Visit, class Of = Limits>
 void for_each_log_limit(Visit visit) {
     if constexpr (requires { &Of::segment_bytes; }) {
         visit("segment_bytes", &Of::segment_bytes);
+        visit("people", &Of::people);
+        visit("tokens_per_person", &Of::tokens_per_person);
+        visit("idle_person_ms", &Of::idle_person_ms);
         visit("tree_keys", &Of::tree_keys);
         visit("tree_bytes", &Of::tree_bytes);
         visit("tags", &Of::tags);

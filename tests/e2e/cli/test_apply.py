@@ -222,6 +222,12 @@ def test_a_name_that_no_key_can_have_is_refused_or_excluded(site: Site, name: st
     assert site.kinds(site.apply('--exclude', 'bad*')) == {'a': 'created'}
 
 
+def test_json_with_comments_is_applied_as_text_on_request(site: Site) -> None:
+    write(site.folder, {'tsconfig.json': b'{} // strict'})
+    assert '--as-text' in site.refusal(INVALID)
+    assert site.kinds(site.apply('--as-text', 'ts*.json')) == {'tsconfig.json': 'created'}
+
+
 def test_a_fifo_is_refused_without_waiting(site: Site) -> None:
     write(site.folder, {'a': b'1'})
     os.mkfifo(site.folder / 'pipe')

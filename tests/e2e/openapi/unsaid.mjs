@@ -125,6 +125,20 @@ const rules = {
     },
     getDiff: goOnInItsList,
     listDeletedKeys: goOnInItsList,
+    // The whole name has the limit, and the value must agree with its encoding and its type.
+    applyTree(request) {
+        const body = bodyOf(request);
+        const keys = new Map(body.keys.map(each => [each.key.length > 400 ? 'long' : each.key, each]));
+        body.prefix = body.prefix.length > 400 ? 'app/' : body.prefix;
+        body.keys = [...keys].map(([key, each]) => ({
+            key,
+            value: each.encoding ? Buffer.from(each.value).toString('base64') : each.value,
+            ...each.encoding && {encoding: each.encoding},
+            ...each.content_type !== undefined && {content_type: 'text/x-any'},
+        }));
+        if (body.keys.length === 0) delete body.prune;
+        setBody(request, body);
+    },
     rollBack(request) {
         if ('reason' in JSON.parse(request.body)) delete request.headers['Gavel-Reason'];
     },

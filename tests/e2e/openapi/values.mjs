@@ -69,6 +69,7 @@ export class Values {
         const {chance} = this;
         const {minLength = 0, maxLength = 60, pattern, format} = schema;
         if (component === 'Name' || component === 'KeyName') return this.name(maxLength);
+        if (component === 'TreeName') return `${this.name(maxLength - 1)}/`;
         if (format === 'date-time') return '2026-01-31T12:00:00.000Z';
         if (pattern) return chance.sample(fc.stringMatching(new RegExp(pattern, 'u')));
         for (;;) {

@@ -570,6 +570,8 @@ void see_trees(Rounds& rounds) {
     rounds.see(desk, M::get, "/v1/tags");
     for (int i = 0; i < 2; ++i) rounds.see(desk, M::remove, tag);
     rounds.see_failures(desk, M::post, "/v1/apply", tree("6"));
+    const Desk::Headers used_key{{"idempotency-key", "k"}};
+    desk.put("/v1/config/other", "1", used_key);
     rounds.see_failures(desk, M::get, "/v1/tags");
     for (const M method : {M::put, M::remove}) {
         rounds.see(desk, method, "/v1/tags/v");
@@ -578,9 +580,9 @@ void see_trees(Rounds& rounds) {
             rounds.see(desk, method, tag);
         }
         desk.gateway.failure.reset();
-        rounds.see_keys(method, tag);
+        rounds.see(desk, method, tag, "", used_key);
     }
-    rounds.see_keys(M::post, "/v1/apply", tree("6"));
+    rounds.see(desk, M::post, "/v1/apply", tree("6"), used_key);
     desk.gateway.spares_room = true;
     rounds.see(desk, M::post, "/v1/apply", tree("longer"));
     rounds.see(desk, M::put, tag);
@@ -599,7 +601,7 @@ void see_schemas(Rounds& rounds) {
     rounds.see(desk, M::put, target + "?check", numbers);
     rounds.see(desk, M::put, target + "?force", numbers);
     rounds.see(desk, M::put, target, "nonsense");
-    rounds.see(desk, M::put, target, std::string(70'000, ' '));
+    rounds.see(desk, M::put, target, std::string((1 << 20) + 1, ' '));
     rounds.see(desk, M::put, target, numbers, {{"content-encoding", "gzip"}});
     rounds.see(desk, M::put, "/v1/config/app/a", "\"x\"", as_json);
     rounds.see(desk, M::get, target);
@@ -728,6 +730,7 @@ void see_callers(Rounds& rounds) {
     using statemachine::Policy;
     for (const auto& route : routes()) {
         Desk desk;
+        desk.gateway.refuses_what_the_level_lacks = true;
         desk.change_access(statemachine::EnableAccess{.is_closed = true});
         const auto nobody = desk.enrol("nobody", {});
         const auto hasty = desk.enrol("hasty", Policy{.is_operator = true}, {.rate = 1});
@@ -902,7 +905,8 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
         }
         Desk desk;
         const std::string path = route.template_text();
-        if (path.starts_with("/v1/access") || path == "/v1/history" || path == "/v1/lock-pause")
+        if (path.starts_with("/v1/access") || path == "/v1/history" || path == "/v1/lock-pause" ||
+            path == "/v1/apply" || path.starts_with("/v1/tags"))
             desk.gateway.raise_level();
         desk.transport.is_socket_operator = true;
         const auto [target, body] = testing::sample_of(route);
