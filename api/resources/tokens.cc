@@ -11,7 +11,9 @@
 #include "api/access/authorisation.h"
 #include "api/access/documents.h"
 #include "api/durations.h"
+#include "api/request_input.h"
 #include "api/resources/access_documents.h"
+#include "api/resources/holders.h"
 #include "api/resources/resources.h"
 #include "api/signin/jwt.h"
 #include "api/signin/key_refresher.h"
@@ -354,8 +356,25 @@ void list_visible_tokens(const CallPtr& call) {
         });
 }
 
+// `now` ends all sessions of the identity, and a rule lets many subjects sign in as one identity.
+std::optional<Problem> reject_ending_shared_sessions(const Call& call) {
+    const Principal& who = call.auth.principal;
+    if (who.sign_in_token == nullptr || who.rights->identity().person) return std::nullopt;
+    RequestReader request(call);
+    const bool now = request.permission("now");
+    const bool is_immediate = request.take(intervention_of(call)).is_immediate;
+    if (request.problem()) return *request.problem();
+    if (!now && !is_immediate) return std::nullopt;
+    return Problem{ProblemCode::forbidden,
+                   "other subjects may sign in as the identity " + who.rights->identity().name +
+                       ", so only an administrator can end all of its sessions; revoke the token "
+                       "without --now (now=true) and --immediately (ask_first=false)"};
+}
+
 // The route needs no right, so a request for another's token must not reach the log.
 void revoke_if_own(const CallPtr& call, statemachine::TokenId id) {
+    if (const auto problem = reject_ending_shared_sessions(*call))
+        return deny_request(call, *problem);
     query(
         call, {.timeout = call->services.options.request_timeout},
         [](const statemachine::Machine& state) { return state.access(); },
@@ -366,8 +385,16 @@ void revoke_if_own(const CallPtr& call, statemachine::TokenId id) {
             };
             if (std::ranges::any_of(rotation_chain(*state, id), is_own))
                 return change_access(back, statemachine::RemoveOwnToken{id});
-            using statemachine::AccessRefused;
-            respond(back, problem_of(AccessRefused{AccessRefused::Reason::no_such_token}));
+            // An earlier attempt may have revoked the token. The command then gets its outcome.
+            respond_if_repeated(
+                back,
+                [id](const CallPtr& repeat, const core::Executed&) {
+                    change_access(repeat, statemachine::RemoveOwnToken{id});
+                },
+                [](const CallPtr& first) {
+                    using statemachine::AccessRefused;
+                    respond(first, problem_of(AccessRefused{AccessRefused::Reason::no_such_token}));
+                });
         });
 }
 

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <vector>
 
 #include "api/access/documents.h"
@@ -45,6 +46,12 @@ std::vector<std::string> identities_of(const statemachine::Issuer& issuer) {
     return identities;
 }
 
+std::vector<std::string> granted_policies_of(const statemachine::Issuer& issuer) {
+    std::set<std::string> policies;
+    for (const auto& grant : issuer.grants) policies.insert(grant.policy);
+    return {policies.begin(), policies.end()};
+}
+
 }  // namespace
 
 std::string access_report_text(const statemachine::AccessState& access_state) {
@@ -71,7 +78,8 @@ std::string access_report_text(const statemachine::AccessState& access_state) {
     }
     for (const auto& [name, issuer] : access_state.issuers) {
         text += "    - issuer " + name + ": " + one_line(issuer->issuer) +
-                listed("identities", identities_of(*issuer)) + '\n';
+                listed("identities", identities_of(*issuer)) +
+                listed("grants policies", granted_policies_of(*issuer)) + '\n';
     }
     return text + '\n';
 }
@@ -90,8 +98,10 @@ void add_access_report(const statemachine::AccessState& access_state, nlohmann::
         access["identities"].push_back(std::move(listed));
     }
     for (const auto& [name, issuer] : access_state.issuers) {
-        access["issuers"].push_back(
-            {{"name", name}, {"issuer", issuer->issuer}, {"identities", identities_of(*issuer)}});
+        access["issuers"].push_back({{"name", name},
+                                     {"issuer", issuer->issuer},
+                                     {"identities", identities_of(*issuer)},
+                                     {"granted_policies", granted_policies_of(*issuer)}});
     }
 }
 

@@ -44,7 +44,8 @@ std::variant<Ptr<Rights>, Outcome> plan_person(const AccessState& state, const L
         const auto& known = stored->identity().person;
         if (!known || known->issuer != issuer.name || known->subject != change.origin.subject)
             return AccessRefused{Reason::name_taken, change.identity};
-        if (known->grants == change.grants && known->expires_at == 0) return stored;
+        const bool is_newer = change.issued_at > known->issued_at;
+        if (known->grants == change.grants && known->expires_at == 0 && !is_newer) return stored;
         identity = stored->identity();
     } else if (state.people >= limits.people && state.idle_people.empty()) {
         return LimitReached{LimitReached::What::identities};
@@ -55,11 +56,9 @@ std::variant<Ptr<Rights>, Outcome> plan_person(const AccessState& state, const L
     if (names.size() > listed_per_identity_max)
         return AccessRefused{Reason::too_many_policies, change.identity};
     // An older JWT must neither bring back a group nor get the rights of a newer one.
-    if (names != identity.policies) {
-        if (change.issued_at < person.issued_at)
-            return AccessRefused{Reason::outdated_jwt, change.identity};
-        person.issued_at = change.issued_at;
-    }
+    if (names != identity.policies && change.issued_at < person.issued_at)
+        return AccessRefused{Reason::outdated_jwt, change.identity};
+    person.issued_at = std::max(person.issued_at, change.issued_at);
     person.grants = change.grants;
     person.expires_at = 0;
     std::vector<Ptr<Policy>> policies;

@@ -88,7 +88,7 @@ Outcome plan_sign_in(const AccessState& state, TimeMs age_clock, const Limits& l
     const auto planned = rights_after_sign_in(state, limits, change);
     if (const auto* refusal = std::get_if<Outcome>(&planned)) return *refusal;
     const auto& rights = std::get<Ptr<Rights>>(planned);
-    // A person whose grants have changed gets a new token, so that the change is written.
+    // A person with other grants or a newer JWT gets a new token, so that this is written.
     const bool is_unchanged = rights == state.rights_of_name(change.identity);
     const DurationMs ttl = state.issuers.at(change.origin.issuer)->token_ttl;
 

@@ -3,6 +3,7 @@ import itertools
 import json
 import random
 import signal
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import quote
@@ -133,6 +134,12 @@ def test_a_newer_jwt_takes_a_group_from_the_older_tokens(company: Company) -> No
     assert company.exchange('ann', 'payments', 'search', iat=1000).status == 401
 
 
+def test_a_jwt_without_any_grant_removes_nothing(company: Company) -> None:
+    old = company.sign_in('ann', 'payments', iat=1000)
+    assert company.exchange('ann', iat=2000).status == 401
+    assert old.ask('PUT', 'config/pay/a', 1).ok
+
+
 def test_a_removed_grant_ends_what_needed_it(cluster: AccessCluster, company: Company) -> None:
     ann, bob = company.sign_in('ann', 'payments', 'search'), company.sign_in('bob', 'payments')
     lost, kept = ann.open_session(), ann.open_session()
@@ -201,6 +208,36 @@ def test_anyone_lists_and_revokes_only_their_own_tokens(cluster: AccessCluster, 
     cluster.gavel(f'--token-file token token rm {laptop.token_id}')
     app.call('DELETE', f'access/tokens/{spare.token_id}')
     assert [each.ask('GET', 'config/pay/a').status for each in (phone, laptop, spare)] == 3 * [401]
+
+
+def test_a_workload_cannot_end_the_sessions_of_a_shared_identity(cluster: AccessCluster,
+                                                                 company: Company) -> None:
+    cluster.gavel('sudo identity set jobs --policy pay')
+    company.set('--rule jobs:sub=job-*')
+    job, other_job = (company.sign_in('', sub=subject) for subject in ('job-1', 'job-2'))
+    session = other_job.open_session()
+
+    for option in 'now=true', 'ask_first=false':
+        assert job.ask('DELETE', f'access/tokens/{job.token_id}?{option}').status == 403
+    job.call('DELETE', f'access/tokens/{job.token_id}')
+    other_job.call('POST', f'sessions/{session}/keepalive')
+
+
+def test_a_repeated_revocation_of_an_own_token_gets_the_first_response(company: Company) -> None:
+    laptop, phone = (company.sign_in('ann', 'payments') for _ in range(2))
+    target = f'access/tokens/{phone.token_id}'
+    first = laptop.call('DELETE', target, Idempotency_Key='first')
+
+    assert laptop.call('DELETE', target, Idempotency_Key='first') == first
+    assert laptop.ask('DELETE', target, Idempotency_Key='second').status == 404
+
+
+def test_the_recovery_report_names_the_granted_policies(cluster: AccessCluster, company: Company,
+                                                        request: pytest.FixtureRequest) -> None:
+    cluster.gavel('sudo backup backup')
+    gaveld = Path(request.config.option.build).resolve() / 'bin' / 'gaveld'
+    report = subprocess.check_output([gaveld, 'recover', f'--backup={cluster.folder}/backup'], text=True)
+    assert f'issuer {company.name}: {company.provider.issuer}, grants policies home,pay,search' in report
 
 
 def test_a_person_keeps_a_session_across_expired_tokens_and_a_restart(cluster: AccessCluster,

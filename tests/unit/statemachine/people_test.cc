@@ -138,6 +138,17 @@ TEST_F(People, LoseTheLocksOfAGroupThatANewerJwtLacks) {
     EXPECT_TRUE(is_valid(sign_in("ann", {0}, 1)));
 }
 
+TEST_F(People, GetNoGroupFromAJwtOlderThanOneThatChangedNothing) {
+    sign_in("ann", {0}, 10);
+    const Revision revision = identity("sso:ann").revision;
+    sign_in("ann", {0}, 50);
+    sign_in("ann", {0}, 20);
+
+    EXPECT_EQ(submit(request("ann", {0, 1}, 30)), refused(Reason::outdated_jwt, "sso:ann"));
+    EXPECT_THAT(identity("sso:ann").policies, ElementsAre("a"));
+    EXPECT_EQ(identity("sso:ann").revision, revision);
+}
+
 TEST_F(People, LoseOnlyWhatARemovedGrantGaveThem) {
     const Caller ann = sign_in("ann", {0, 1});
     const Caller bob = sign_in("bob", {2});
