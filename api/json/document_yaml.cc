@@ -186,7 +186,8 @@ private:
             if (!index) return index.error();
             if (!expects_key()) return attach(*index, line_);
         }
-        return take_key({std::string(text), line_, is_plain && text == "<<"});
+        const bool is_merge = (is_plain && text == "<<") || tag == "tag:yaml.org,2002:merge";
+        return take_key({std::string(text), line_, is_merge});
     }
 
     // A scalar with an application's own tag, such as !Ref, is a string.

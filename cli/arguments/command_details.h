@@ -21,8 +21,9 @@ struct CommandDetails {
     HelpGroup group = HelpGroup::other;  // Only a top-level command is listed in a group.
     // A group lists its commands in the order of cli/commands.h, unless this names an earlier one.
     std::string_view listed_before{};
-    Reach reach = Reach::cluster;   // A subcommand with the default has its parent's reach.
-    std::string_view child_mark{};  // The command line of a child process follows this word.
+    Reach reach = Reach::cluster;    // A subcommand with the default has its parent's reach.
+    std::string_view child_mark{};   // The command line of a child process follows this word.
+    bool is_child_optional = false;  // This is for the mark "--". An --exec is always optional.
     // The runner says so if a response omitted entries that the caller may not read.
     bool reports_omissions = true;
     std::string_view examples{};  // There is one on each line.

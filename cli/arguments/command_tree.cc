@@ -67,7 +67,9 @@ std::string synopsis_with(const CommandNode& command, bool all_options) {
     }
     if (!all_options) text += " [OPTIONS]";
     const std::string mark(command.details.child_mark);
-    if (mark == "--") text += " -- COMMAND [ARGUMENT…]";
+    if (mark == "--")
+        text += command.details.is_child_optional ? " [-- COMMAND [ARGUMENT…]]"
+                                                  : " -- COMMAND [ARGUMENT…]";
     if (mark == "--exec") text += " [--exec COMMAND [ARGUMENT…]]";
     return text;
 }

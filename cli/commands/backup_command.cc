@@ -271,7 +271,8 @@ void add_backup_command(Command& app) {
         ->needs(keep);
     auto* filter = command.add_name(
         "--filter", options.filter,
-        "Pass the verified backup through this shell command, such as age, and store its output");
+        "Pass the verified backup through this command, such as age, and store its output; it runs "
+        "with bash -o pipefail");
     filter->type_name("SHELL-COMMAND");
     command.add_flag(
         "--stale", options.stale,

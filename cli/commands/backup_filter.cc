@@ -40,19 +40,20 @@ void BackupFilter::run(AtomicFile& output, const sigset_t& signal_mask) const {
     const off_t size = ::lseek(memory_.get(), 0, SEEK_END);
     ::lseek(memory_.get(), 0, SEEK_SET);
     SignalQueue signals{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGCHLD, SIGCONT, SIGTTOU};
-    auto child = Child::start({.command = {"/bin/sh", "-c", command_},
+    // Without pipefail, which many an sh lacks, a pipeline hides all failures but the last one.
+    auto child = Child::start({.command = {"bash", "-o", "pipefail", "-c", command_},
                                .signal_mask = signal_mask,
                                .signal_when_parent_dies = SIGTERM,
                                .take_terminal = true,
                                .input_descriptor = memory_.get(),
                                .output_descriptor = output.descriptor()});
-    if (!child) throw CommandFailure(child.error().message);
+    if (!child) fail_for_filter("needs bash: " + child.error().message);
     int signalled = 0;
     const int code = wait_for(*child, signals, signalled);
     child->take_terminal_back();
     if (signalled != 0) throw exit_with(exit_by_signal(signalled));
     if (code != 0) fail_for_filter("exited with code " + std::to_string(code));
-    // The command shares the offset. A pipeline exits with 0 even if its first program has failed.
+    // The command shares the offset.
     if (::lseek(memory_.get(), 0, SEEK_CUR) != size)
         fail_for_filter("did not read the whole backup from its standard input");
     if (::lseek(output.descriptor(), 0, SEEK_END) <= 0)

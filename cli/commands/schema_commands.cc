@@ -1,5 +1,6 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
+#include <utility>
 
 #include "base/hex.h"
 #include "cli/commands.h"
@@ -44,9 +45,12 @@ void warn_of_unenforced(const Context& context, const nlohmann::json& response) 
 }
 
 void set_schema(const Context& context, const SchemaOptions& options) {
+    BundledSchema schema = read_bundled_schema(options.file);
+    for (const std::string& file : schema.embedded_files)
+        context.say("embedding " + printable(file));
     const Call call =
         write_call("PUT", schema_target(options.prefix) + (options.force ? "?force=true" : ""),
-                   read_bundled_schema(options.file), "application/schema+json");
+                   std::move(schema.text), "application/schema+json");
     const auto response = request(context, call);
     print_change(context, response, "set the schema of " + options.prefix);
     warn_of_unenforced(context, response);
@@ -73,7 +77,7 @@ nlohmann::json reasons_of(const nlohmann::json& answer) {
 int check_schema(const Context& context, const SchemaOptions& options) {
     const Call read{.target = schema_target(options.prefix)};
     const std::string schema = options.file.empty() ? require(context.client().call(read)).body
-                                                    : read_bundled_schema(options.file);
+                                                    : read_bundled_schema(options.file).text;
     const auto answer = request(context, {.method = "PUT",
                                           .target = schema_target(options.prefix) + "?check=true",
                                           .body = schema,

@@ -116,7 +116,7 @@ void run_env(const Context& context, const EnvOptions& options) {
     Variables variables;
     std::optional<std::uint64_t> revision;
     for (const std::string& prefix : options.prefixes) {
-        const Tree tree = read_tree(context, prefix, revision);
+        const Tree tree = read_tree(context, prefix, revision, {.with_held = true});
         revision = tree.revision;
         add_tree_variables(variables, prefix, tree, options);
     }
@@ -137,6 +137,7 @@ void add_env_command(Command& app) {
         "env", "Run a command with environment variables from keys",
         {.group = HelpGroup::keys,
          .child_mark = "--",
+         .is_child_optional = true,
          .reports_omissions = false,
          .examples = "gavel env prod/api/ -- ./server\n"
                      "gavel env common/ prod/api/ --require DB_HOST -- ./server\n"

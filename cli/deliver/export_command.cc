@@ -12,7 +12,8 @@ namespace {
 
 Tree read_exported_tree(const Context& context, const ExportOptions& options) {
     const auto revision = resolve_point_if_given(context, options.revision, options.prefix, true);
-    return read_tree(context, options.prefix, revision, {.with_ephemeral = options.with_ephemeral});
+    return read_tree(context, options.prefix, revision,
+                     {.with_ephemeral = options.with_ephemeral, .with_held = true});
 }
 
 // A signal waits until the files are complete or removed, and then decides the exit code.
@@ -39,7 +40,7 @@ int export_copy(const Context& context, const ExportOptions& options) {
 int export_once(const Context& context, const ExportOptions& options) {
     const Exporter exporter(context, options);
     // The lock comes first, so that a slow run cannot replace the newer files of another one.
-    SwitchedFolder folder(options.folder, options.file_mode);
+    SwitchedFolder folder(options.folder, options.prefix, options.file_mode);
     const Tree tree = read_exported_tree(context, options);
     SignalQueue signals{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     exporter.remove_retired(folder);

@@ -51,7 +51,7 @@ public:
     ExportWatch(const Context& context, const ExportOptions& options)
         : context_(context),
           exporter_(context, options),
-          folder_(options.folder, options.file_mode),
+          folder_(options.folder, options.prefix, options.file_mode),
           revision_(folder_.revision()),
           mirror_(context.endpoints, options.prefix, options.with_ephemeral) {}
 

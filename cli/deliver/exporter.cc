@@ -62,6 +62,8 @@ bool Exporter::deliver(const Tree& tree, SwitchedFolder& folder, const SignalQue
     const auto written = folder.switch_to(
         files, tree.revision,
         [&](const std::filesystem::path& staged) { check(staged, tree.revision, signals); });
+    // The exit code of --once vouches for the files, and the check may be new.
+    if (!written && options_.once) check(folder.link(), tree.revision, signals);
     print(tree, std::filesystem::path(options_.folder) / folder.link().filename(), files.size(),
           written);
     return written.has_value();

@@ -56,8 +56,11 @@ void fail_if(const std::optional<FolderError>& error) {
     if (error) throw CommandFailure(error->text);
 }
 
-SwitchedFolder::SwitchedFolder(const fs::path& path, mode_t file_mode)
-    : path_(fs::absolute(path)), store_path_(path_ / store_name), file_mode_(file_mode) {
+SwitchedFolder::SwitchedFolder(const fs::path& path, std::string prefix, mode_t file_mode)
+    : path_(fs::absolute(path)),
+      store_path_(path_ / store_name),
+      prefix_(std::move(prefix)),
+      file_mode_(file_mode) {
     open();
 }
 
@@ -95,7 +98,14 @@ std::string SwitchedFolder::current_generation() const {
 }
 
 std::optional<std::uint64_t> SwitchedFolder::revision() const {
-    return generation_revision(current_generation());
+    const std::string generation = current_generation();
+    return is_of_prefix(generation) ? generation_revision(generation) : std::nullopt;
+}
+
+bool SwitchedFolder::is_of_prefix(const std::string& generation) const {
+    const fs::path file = store_path_ / generation / "prefix";
+    std::error_code error;
+    return fs::exists(file, error) && read_input(file) == prefix_;
 }
 
 std::vector<std::string> SwitchedFolder::names_in(const std::string& generation) const {
@@ -125,7 +135,7 @@ std::optional<std::size_t> SwitchedFolder::switch_to(const FolderFiles& files,
     // The files themselves are compared, so one that was edited or removed is restored.
     std::vector<bool> unchanged;
     for (const auto& [name, bytes] : files) unchanged.push_back(old && old->holds(name, bytes));
-    if (old && !std::ranges::contains(unchanged, false) &&
+    if (old && is_of_prefix(previous) && !std::ranges::contains(unchanged, false) &&
         std::ranges::equal(names_in(previous), std::views::keys(files)))
         return std::nullopt;
 
@@ -144,6 +154,7 @@ std::optional<std::size_t> SwitchedFolder::switch_to(const FolderFiles& files,
             ++written;
         }
         check(next.path());
+        fail_if(store_->write(generation + "/prefix", prefix_));
         fail_if(store_->write(generation + "/names", list));
         fail_if(next.sync());
         fail_if(store_->sync());
@@ -197,7 +208,7 @@ std::vector<fs::path> SwitchedFolder::remove_retired() {
             kept.push_back(store_path_ / ("kept-" + generation));
             fs::rename(store_path_ / generation, kept.back(), ignored);
         } else {
-            store_->remove({generation + "/names"});
+            store_->remove({generation + "/prefix", generation + "/names"});
         }
     }
     return kept;

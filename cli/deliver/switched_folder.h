@@ -18,6 +18,7 @@ namespace gavel::cli {
 //
 //     DIR/current -> .gavel/REVISION.ID/files
 //     DIR/.gavel/REVISION.ID/names              Lists the files that were written.
+//     DIR/.gavel/REVISION.ID/prefix             Names the tree that they come from.
 //
 // A generation gets its list just before it becomes current. Without a list, nobody else has seen
 // it, so all of it may be removed. With one, only the listed files are. Nothing else in DIR is
@@ -32,10 +33,10 @@ public:
 
     using Check = std::function<void(const std::filesystem::path&)>;
 
-    SwitchedFolder(const std::filesystem::path& path, mode_t file_mode);
+    SwitchedFolder(const std::filesystem::path& path, std::string prefix, mode_t file_mode);
 
     std::filesystem::path link() const { return path_ / "current"; }
-    // Returns nothing if there are no current files.
+    // Returns nothing if there are no current files, or if they are those of another prefix.
     std::optional<std::uint64_t> revision() const;
 
     // Makes these the current files, durably, unless `check` throws. Unchanged files become hard
@@ -51,11 +52,13 @@ private:
     void open();
     // Returns an empty string if there is none.
     std::string current_generation() const;
+    bool is_of_prefix(const std::string& generation) const;
     std::vector<std::string> names_in(const std::string& generation) const;
     void publish(const std::string& generation, const std::string& previous);
 
     std::filesystem::path path_;
     std::filesystem::path store_path_;
+    std::string prefix_;
     mode_t file_mode_;
     std::optional<TreeFolder> store_{};
 };

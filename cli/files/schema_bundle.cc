@@ -112,6 +112,17 @@ bool declares_id(const std::filesystem::path& file, const std::string& uri) try 
     return false;
 }
 
+// Returns whether a file says that it is a schema. A data file often has the name of its schema.
+bool declares_schema_draft(const std::filesystem::path& file) try {
+    if (!is_schema_file(file)) return false;
+    const JsonDocument document(read_saved_json(file));
+    const std::string draft = document.root()["$schema"].text();
+    return draft.starts_with("http://json-schema.org/") ||
+           draft.starts_with("https://json-schema.org/");
+} catch (const CommandFailure&) {
+    return false;
+}
+
 // Finds the references of one schema and of the files that they lead to.
 class SchemaBundler {
 public:
@@ -121,18 +132,17 @@ public:
           root_file_(std::filesystem::absolute(file.empty() ? "-" : file).lexically_normal()),
           root_uri_(absolute_uri(uri_of_file(root_file_), dialect_.id_of(root_))) {}
 
-    // Returns nothing if there is no file to embed.
-    std::optional<nlohmann::json> bundle() && {
+    // Returns nothing if there is no file to embed. Adds the paths of the files to `embedded`.
+    std::optional<nlohmann::json> bundle(std::vector<std::string>& embedded) && {
         add_document(root_, {root_file_, root_uri_, dialect_});
         auto& definitions = root_[dialect_.definitions];
-        std::size_t files = 0;
         for (; !references_.empty(); references_.pop_front()) {
             const Reference& reference = references_.front();
             if (known_.contains(reference.uri)) continue;
             const auto file = find_file(reference);
             if (!file && !reference.is_required) continue;
             if (!file) throw missing(reference);
-            if (++files > bundled_files_max) {
+            if (embedded.size() == bundled_files_max) {
                 throw CommandFailure("the schema refers to more than " +
                                      std::to_string(bundled_files_max) + " files");
             }
@@ -141,8 +151,9 @@ public:
             std::string name = reference.uri;
             while (definitions.contains(name)) name += '_';
             definitions[name] = load(*file, reference.uri);
+            embedded.push_back(file->string());
         }
-        if (files == 0) return std::nullopt;
+        if (embedded.empty()) return std::nullopt;
         // The member must resolve relative references against the same base.
         if (!has_uri_scheme(dialect_.id_of(root_))) root_[dialect_.id] = root_uri_;
         return std::move(root_);
@@ -227,7 +238,8 @@ private:
         }
         for (const auto& place : folders) {
             // A file that only forwards to a URL often has the name of that URL.
-            if (!is_relative && place / name != reference.file && is_schema_file(place / name))
+            if (!is_relative && place / name != reference.file &&
+                declares_schema_draft(place / name))
                 return place / name;
         }
         return std::nullopt;
@@ -250,9 +262,10 @@ private:
         CommandFailure failure((name == "-" ? input_name(name) : name) + " refers to " +
                                reference.text + ", which is not a local file");
         if (has_uri_scheme(reference.text)) {
-            failure.advice = {"gavel fetches nothing; save that schema in " +
-                              reference.file.parent_path().string() +
-                              ", with its $id or under its file name"};
+            failure.advice = {
+                "gavel fetches nothing; save that schema in " +
+                reference.file.parent_path().string() +
+                ", with its $id, or under its file name with a json-schema.org $schema"};
         }
         return failure;
     }
@@ -267,13 +280,14 @@ private:
 
 }  // namespace
 
-std::string read_bundled_schema(const std::string& file) {
+BundledSchema read_bundled_schema(const std::string& file) {
     std::string text = read_saved_json(file);
     auto root = parse_schema_file(text, file);
     // The member reports what is no schema.
-    if (!root.is_object()) return text;
-    const auto bundle = SchemaBundler(std::move(root), file).bundle();
-    return bundle ? write_json(*bundle) : text;
+    if (!root.is_object()) return {.text = std::move(text)};
+    std::vector<std::string> embedded;
+    const auto bundle = SchemaBundler(std::move(root), file).bundle(embedded);
+    return {bundle ? write_json(*bundle) : std::move(text), std::move(embedded)};
 }
 
 }  // namespace gavel::cli

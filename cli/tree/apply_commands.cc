@@ -2,10 +2,12 @@
 #include <ranges>
 #include <utility>
 
+#include "base/value_syntax.h"
 #include "cli/arguments/point_option.h"
 #include "cli/client/points.h"
 #include "cli/commands.h"
 #include "cli/commands/key_calls.h"
+#include "cli/common/content_type.h"
 #include "cli/runner.h"
 #include "cli/tree/deployment.h"
 #include "cli/tree/folder.h"
@@ -20,16 +22,16 @@ struct ApplyOptions {
 };
 
 // The folder says nothing about a key whose file would be skipped, so pruning must leave that key.
-// The request therefore names it, with its current value.
-void keep_skipped_keys(const Context& context, const ApplyOptions& options,
-                       Deployment& deployment) {
+// The request therefore names it, with its current value. Returns these keys.
+std::vector<std::string> keep_skipped_keys(const Context& context, const ApplyOptions& options,
+                                           Deployment& deployment) {
     const std::string& prefix = options.deploy.prefix;
     const auto is_kept = [&](const std::string& name) {
         return !deployment.tree.values.contains(name) && options.rules.skips(name) &&
                !is_consul_only_name(name);
     };
     const Tree names = read_tree(context, prefix, std::nullopt, {.with_values = false});
-    if (std::ranges::none_of(names.values | std::views::keys, is_kept)) return;
+    if (std::ranges::none_of(names.values | std::views::keys, is_kept)) return {};
 
     Tree current = read_tree(context, prefix, std::nullopt);
     std::vector<std::string> kept;
@@ -39,7 +41,24 @@ void keep_skipped_keys(const Context& context, const ApplyOptions& options,
         deployment.tree.values.emplace(name, std::move(value));
     }
     deployment.target_read_at = current.revision;
-    report_names(context, "not pruned, because such files are skipped", kept);
+    return kept;
+}
+
+// Another program may write a kept key between the read and the apply, which then starts again.
+int deploy_and_prune(const Context& context, const ApplyOptions& options, const Deployment& files) {
+    constexpr int attempts_max = 10;
+    for (int attempt = 1;; ++attempt) {
+        Deployment deployment = files;
+        const auto kept = keep_skipped_keys(context, options, deployment);
+        if (attempt == 1) report_names(context, "not pruned, because such files are skipped", kept);
+        try {
+            return deploy(context, deployment, options.deploy);
+        } catch (const DeploymentFailure& failure) {
+            const bool is_own_condition =
+                failure.code == "precondition-failed" && !options.deploy.if_as_at;
+            if (!is_own_condition || attempt == attempts_max) throw;
+        }
+    }
 }
 
 int apply_folder(const Context& context, const ApplyOptions& options) {
@@ -51,8 +70,9 @@ int apply_folder(const Context& context, const ApplyOptions& options) {
         if (options.deploy.prunes) failure.advice = {"to delete a whole tree, use gavel rm -r"};
         throw failure;
     }
-    Deployment deployment{.tree = std::move(folder.tree), .skipped = std::move(folder.skipped)};
-    if (options.deploy.prunes) keep_skipped_keys(context, options, deployment);
+    const Deployment deployment{.tree = std::move(folder.tree),
+                                .skipped = std::move(folder.skipped)};
+    if (options.deploy.prunes) return deploy_and_prune(context, options, deployment);
     return deploy(context, deployment, options.deploy);
 }
 
@@ -61,6 +81,20 @@ struct CopyOptions {
     std::optional<std::string> revision{};
     DeployOptions deploy{};
 };
+
+// Lets the cluster choose the type of JSON that is stored as text, as it does for a file without an
+// extension. Returns whether there is such a value.
+bool omit_text_type_of_json(Tree& tree) {
+    bool has_omitted = false;
+    for (auto& [name, value] : tree.values) {
+        if (value.content_type != "text/plain; charset=utf-8" ||
+            syntax_of_name(name) != ValueSyntax::none || !json_complaint(value.bytes).empty())
+            continue;
+        value.content_type.clear();
+        has_omitted = true;
+    }
+    return has_omitted;
+}
 
 int copy_tree(const Context& context, const CopyOptions& options) {
     const std::string& source = options.source;
@@ -73,7 +107,8 @@ int copy_tree(const Context& context, const CopyOptions& options) {
         throw UsageError{"'" + source + "' and '" + target + "' overlap; choose separate trees"};
 
     const auto revision = resolve_point_if_given(context, options.revision, source, true);
-    Deployment deployment{.tree = read_tree(context, source, revision, {.must_fit_apply = true})};
+    Deployment deployment{
+        .tree = read_tree(context, source, revision, {.with_held = true, .must_fit_apply = true})};
     // Consul's tools store a folder as an empty key, which only the Consul API can write.
     std::erase_if(deployment.tree.values, [&](const auto& entry) {
         const std::string key = source + entry.first;
@@ -83,6 +118,12 @@ int copy_tree(const Context& context, const CopyOptions& options) {
     });
     report_names(context, "skipped", deployment.skipped);
     if (deployment.tree.values.empty()) fail_without_keys(source);
+    try {
+        return deploy(context, deployment, options.deploy);
+    } catch (const DeploymentFailure& failure) {
+        // No schema accepts a value that is stated to be text.
+        if (failure.code != "schema-violation" || !omit_text_type_of_json(deployment.tree)) throw;
+    }
     return deploy(context, deployment, options.deploy);
 }
 

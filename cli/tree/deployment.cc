@@ -186,7 +186,7 @@ int deploy(const Context& context, const Deployment& deployment, const DeployOpt
     apply_write_options(call, options.write, context);
     auto response = context.client().call(call);
     if (!response) {
-        CommandFailure failure(response.error());
+        DeploymentFailure failure(response.error());
         if (if_as_at && response.error().code == "precondition-failed") {
             failure.advice = {"to see what has changed, run: " +
                               suggested_command(context, {"diff", options.prefix, "--from",

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/command_failure.h"
 #include "cli/commands/guard.h"
 #include "cli/tree/tree.h"
 
@@ -28,6 +29,14 @@ struct Deployment {
     std::vector<std::string> skipped{};
     // This is the revision at which values of the target itself were added to the tree.
     std::optional<std::uint64_t> target_read_at{};
+};
+
+// This is what deploy() throws if its request fails.
+struct DeploymentFailure : CommandFailure {
+    explicit DeploymentFailure(const Failure& failure)
+        : CommandFailure(failure), code(failure.code) {}
+
+    std::string code;
 };
 
 // Sends the deployment, prints its changes and the command that undoes it, and returns the exit

@@ -39,12 +39,37 @@ bool is_repository_name(std::string_view segment) {
     return std::ranges::contains(repository_names, segment);
 }
 
-// Looks only at the last segment of the relative `name`, and at the name as a whole.
-// A glob matches the last segment of the name, or all of it.
+// Converts a pattern in the style of .gitignore to the form that FolderRules holds.
+std::string parse_folder_glob(const std::string& option, const std::string& pattern) {
+    // A shell completes a folder as ./name/.
+    std::string glob = pattern.starts_with("./") ? pattern.substr(2) : pattern;
+    if (glob.ends_with('/')) glob.pop_back();
+    if (glob.ends_with("/**")) glob.pop_back();
+    if (glob.starts_with("**/"))
+        glob.erase(0, 3);
+    else if (glob.contains('/') && !glob.starts_with('/'))
+        glob.insert(0, 1, '/');
+    const auto refusal = [&](const std::string& why) {
+        return CLI::ValidationError(option, "'" + pattern + "' " + why);
+    };
+    if (pattern.starts_with('!'))
+        throw refusal("is a negation, which is not supported; for a name, write \\!");
+    if (glob.contains("**")) throw refusal("may have ** only as a leading **/ or a trailing /**");
+    if (glob.empty()) throw refusal("names no file");
+    return glob;
+}
+
+// A glob matches the relative `name` if it matches the file or one of its folders.
 bool matches_any_glob(const std::vector<std::string>& globs, const std::string& name) {
-    return std::ranges::any_of(globs, [&name](const std::string& glob) {
-        return ::fnmatch(glob.c_str(), name.c_str() + (name.rfind('/') + 1), 0) == 0 ||
-               ::fnmatch(glob.c_str(), name.c_str(), FNM_PATHNAME) == 0;
+    const auto matches_at = [&name](const char* glob, std::size_t begin) {
+        return ::fnmatch(glob, name.c_str() + begin, FNM_PATHNAME | FNM_LEADING_DIR) == 0;
+    };
+    return std::ranges::any_of(globs, [&](const std::string& glob) {
+        if (glob.starts_with('/')) return matches_at(glob.c_str() + 1, 0);
+        for (auto at = name.find('/'); at != std::string::npos; at = name.find('/', at + 1)) {
+            if (matches_at(glob.c_str(), at + 1)) return true;
+        }
+        return matches_at(glob.c_str(), 0);
     });
 }
 
@@ -261,20 +286,17 @@ bool FolderRules::skips(std::string_view name) const {
 }
 
 void add_folder_options(Command& command, FolderRules& rules) {
-    // A shell completes a folder as ./name/.
-    const auto exclude = [&rules](const std::string& pattern) {
-        std::string glob = pattern.starts_with("./") ? pattern.substr(2) : pattern;
-        if (glob.ends_with('/')) glob.pop_back();
-        rules.excluded.push_back(std::move(glob));
+    const auto add_globs = [&command](const std::string& option, std::vector<std::string>& globs,
+                                      const std::string& help) {
+        const auto take = [option, &globs](const std::string& pattern) {
+            globs.push_back(parse_folder_glob(option, pattern));
+        };
+        command.add_each(option, take, help)->type_name("GLOB");
     };
-    command
-        .add_each("--exclude", exclude,
-                  "Ignore the files and keys that match, such as '*.md'; may be repeated")
-        ->type_name("GLOB");
-    command
-        .add_list("--as-text", rules.as_text,
-                  "Store the files that match as text, such as JSON with comments; may be repeated")
-        ->type_name("GLOB");
+    add_globs("--exclude", rules.excluded,
+              "Ignore the files and keys that match, such as '*.md'; may be repeated");
+    add_globs("--as-text", rules.as_text,
+              "Store the files that match as text, such as JSON with comments; may be repeated");
     command.add_flag("--no-skip", rules.takes_all,
                      "Also read editor backups and files such as .gitignore, but never .git");
     command.add_flag("--follow-links", rules.follows_links,

@@ -15,6 +15,7 @@ class Command;
 struct FolderRules {
     bool takes_all = false;      // Backups and the files of other tools are keys, too.
     bool follows_links = false;  // A symbolic link may lead out of the folder.
+    // A glob that begins with a slash matches from the top, and any other at every depth.
     std::vector<std::string> excluded{};
     std::vector<std::string> as_text{};  // These files are text, whatever their extension.
 

@@ -12,8 +12,9 @@
 namespace gavel::cli {
 namespace {
 
-bool belongs_to_session(JsonView item) {
-    return item["session"].exists() || item["consul"]["session"].exists();
+bool is_left_out(JsonView item, const TreeReading& reading) {
+    if (reading.with_ephemeral) return false;
+    return item["session"].exists() || (!reading.with_held && item["consul"]["session"].exists());
 }
 
 }  // namespace
@@ -54,7 +55,7 @@ Tree read_tree(const Context& context, const std::string& prefix,
                              exit_denied);
     };
     const auto on_item = [&](JsonView item) {
-        if (!reading.with_ephemeral && belongs_to_session(item)) return;
+        if (is_left_out(item, reading)) return;
         const std::string key = item["key"].text();
         auto value = reading.with_values ? exact_value(item) : std::string();
         if (!value || !key.starts_with(prefix))

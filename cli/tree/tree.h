@@ -24,6 +24,8 @@ struct Tree {
 
 struct TreeReading {
     bool with_ephemeral = false;
+    // A permanent key that a Consul session holds has a value to deliver, but an apply leaves it.
+    bool with_held = false;
     bool with_values = true;  // Without values, only the names and the content types are read.
     bool is_stale = false;    // The member that responds need not be current.
     // If this is set, a tree that one apply cannot write is refused as soon as that is known.

@@ -228,6 +228,45 @@ def test_json_with_comments_is_applied_as_text_on_request(site: Site) -> None:
     assert site.kinds(site.apply('--as-text', 'ts*.json')) == {'tsconfig.json': 'created'}
 
 
+@pytest.mark.parametrize('pattern, matched', [
+    ('/secrets', {'secrets/d/a.key'}), ('secrets/**', {'secrets/d/a.key'}),
+    ('**/*.key', {'secrets/d/a.key', 'b.key'}), ('**/secrets/**', {'secrets/d/a.key', 'x/secrets/c'})])
+def test_patterns_match_as_in_gitignore(site: Site, pattern: str, matched: set[str]) -> None:
+    names = {'secrets/d/a.key', 'b.key', 'x/secrets/c', 'plain'}
+    assert site.deploy(dict.fromkeys(names, b'\xff'), '--exclude', pattern)['created'] == 4 - len(matched)
+    assert site.items().keys() == names - matched
+    site.apply('--as-text', pattern)
+    assert {name for name, item in site.items().items() if item['content_type'] == 'text/plain'} == matched
+    assert site.kinds(site.apply('--prune', '--exclude', pattern)) == {}
+
+
+def test_an_unsupported_pattern_is_refused(site: Site) -> None:
+    for option, pattern in itertools.product(['--exclude', '--as-text'], ['a/**/b', '**.key', '!a']):
+        assert pattern in site.gavel('apply', site.folder, site.prefix, option, pattern, code=USAGE).stderr
+
+
+def test_prune_succeeds_while_another_program_writes_an_excluded_key(site: Site) -> None:
+    first = site.put('status', 0)
+    write(site.folder, {'a': b'1'})
+    with ThreadPoolExecutor(1) as pool:
+        for _ in range(3):
+            # Each write can spoil only one attempt.
+            applied = pool.submit(site.apply, '--prune', '--exclude', 'status')
+            for number in range(9):
+                last = site.put('status', number)
+            applied.result()
+            assert site.items()['status']['revision'] == last
+    site.refusal(CONFLICT, '--prune', '--exclude', 'status', '--if-as-at', first)
+
+
+def test_cp_takes_json_without_an_extension_into_a_tree_with_a_schema(site: Site, other: Site) -> None:
+    site.root.call('PUT', f'schemas/{other.prefix}', {'properties': {'port': {'type': 'integer'}}})
+    for value, code in (b'{"port":5}', 0), (b'{"port":6}', 0), (b'{"port":"x"}', INVALID):
+        site.deploy({'api': value})
+        site.gavel('cp', site.prefix, other.prefix, code=code)
+    assert other.stored() == {'api': b'{"port":6}'}
+
+
 def test_a_fifo_is_refused_without_waiting(site: Site) -> None:
     write(site.folder, {'a': b'1'})
     os.mkfifo(site.folder / 'pipe')

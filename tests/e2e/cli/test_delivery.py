@@ -227,7 +227,8 @@ def test_old_revisions_are_removed_but_no_file_of_another_program(site: Site) ->
     for age, generation in enumerate(sorted(store.iterdir())):
         os.utime(generation, (age, age))
     site.export('--once')
-    values = [value for name, value in files_in(site.folder).items() if not name.endswith('/names')]
+    values = [value for name, value in files_in(site.folder).items()
+              if not name.endswith(('/names', '/prefix'))]
     assert sorted(set(values)) == [b'mine', b'value 3', b'value 4']
     assert site.text('out/notes') == site.text('elsewhere/a') == 'mine'
     assert [each.read_text() for each in store.glob('kept-*/files/d/pid')] == ['mine']
@@ -331,6 +332,28 @@ def test_it_starts_from_its_files_while_the_cluster_is_down_and_then_catches_up(
     site.cluster.start()
     site.deploy({'a': '3'})
     site.await_text('reloads', '123')
+
+
+def test_it_never_starts_from_the_files_of_another_prefix(site: Site) -> None:
+    site.deploy({'a': 'staging'})
+    site.export('--once')
+    site.prefix = f'other-{site.prefix}'
+    site.watch(*COUNT_RELOADS)
+    site.await_message('no keys start with')
+    site.deploy({'a': 'production'})
+    site.await_text('reloads', 'production')
+    assert 'saved files' not in site.text('log')
+
+
+def test_once_checks_files_that_are_unchanged(site: Site) -> None:
+    site.deploy({'a': '1'})
+    site.export('--once')
+    assert 'check failed' in site.export('--once', '--check', 'false', code=125)
+    site.export('--once', '--check', 'test -f a')
+
+
+def test_the_usage_of_env_shows_that_the_command_is_optional(site: Site) -> None:
+    assert '[OPTIONS] [-- COMMAND [ARGUMENT…]]' in site.gavel('env', '--help')
 
 
 def test_a_partial_view_is_never_delivered(site: Site) -> None:

@@ -129,17 +129,36 @@ def test_files_are_bundled_by_path_by_id_and_by_name(cluster: ConsulCluster, tmp
          '\ufeff' + json.dumps({'definitions': {'port': {'$ref': '../root.json#/definitions/port'}}}))
     save(tmp_path, 'other.json', {'$schema': draft, keyword: references['id'], '$ref': '#/definitions/a',
                                   'definitions': {'a': {'type': 'integer', 'format': 'port'}}})
-    save(tmp_path, 'named.json', {keyword: 'https://example.org/x', 'definitions': root['definitions']})
+    save(tmp_path, 'named.json',
+         {'$schema': draft, keyword: 'https://example.org/x', 'definitions': root['definitions']})
     save(tmp_path, 'broken.json', '{"port')
 
     prefix = f'{tmp_path.name}/'
     ran = gavel(cluster, 'schema', 'set', prefix, save(tmp_path, 'root.json', root))
     assert ran.code == 0 and "not enforced: format 'port'" in ran.err, ran
+    assert all(f'{tmp_path}/{name}.json' in ran.err for name in ('my parts/path', 'other', 'named'))
     assert cluster.root.call('GET', f'schemas/{prefix}')['properties'] == root['properties']
     for name in references:
         assert cluster.root.ask('PUT', f'config/{prefix}a', {name: 1}).ok
         assert cluster.root.ask('PUT', f'config/{prefix}a', {name: 'x'}).json()['code'] == 'schema-violation'
     assert gavel(cluster, 'schema', 'check', prefix, str(tmp_path / 'root.json')).code == 0
+
+
+def test_a_data_file_with_the_name_of_a_url_is_not_embedded(cluster: ConsulCluster, tmp_path: Path) -> None:
+    url = 'https://example.com/tsconfig.json'
+    for data in {'compilerOptions': {}}, {'$schema': url}:
+        save(tmp_path, 'tsconfig.json', data)
+        ran = gavel(cluster, 'schema', 'set', 'data/', save(tmp_path, 'root.json', {'$ref': url}))
+        assert ran.code == 125 and 'not a local file' in ran.err, ran
+
+
+def test_a_key_that_a_consul_session_holds_is_delivered(cluster: ConsulCluster, tmp_path: Path) -> None:
+    agent = cluster.agent()
+    assert agent.call('PUT', f'kv/held/a?acquire={agent.open_session(TTL="10m")}', b'1')
+    cluster.gavel(f'export held/ {tmp_path}/out')
+    cluster.gavel('cp held/ copied/ --prune')
+    assert (tmp_path / 'out/a').read_text() == stored(cluster, 'copied/a')[1] == '1'
+    assert cluster.gavel('env held/') == "export A='1'\n"
 
 
 def test_a_missing_file_is_named_and_never_fetched(cluster: ConsulCluster, tmp_path: Path) -> None:

@@ -111,9 +111,12 @@ def test_a_failed_filter_stores_deletes_and_confirms_nothing(cluster: Cluster, t
 
     assert shelve(cluster, tmp_path, 1, 1, encrypt).code == 0
     before = state()
-    for command in 'age -r typo', 'age -r typo | gzip', f'{encrypt} >/dev/null', f'{encrypt}; exit 3', '':
+    for command in ('age -r typo', 'age -r typo | gzip', 'gzip | age -R missing | gzip',
+                    f'{encrypt} >/dev/null', f'{encrypt}; exit 3', ''):
         assert shelve(cluster, tmp_path, 2, 1, command).code == (125 if command else 2), command
         assert state() == before
+    ran = gavel(cluster, 'backup', str(tmp_path / 'one'), '--filter', encrypt, PATH=str(cluster.run.programs))
+    assert ran.code == 125 and 'needs bash' in ran.err and state() == before
     assert gavel(cluster, 'backup', '-', '--filter', encrypt).out == ''
 
 

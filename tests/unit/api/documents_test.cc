@@ -77,6 +77,7 @@ TEST(Yaml, KeysAreUniqueScalars) {
 TEST(Yaml, OwnKeysWinOverMergedOnesAndEarlierSourcesOverLaterOnes) {
     EXPECT_EQ(from_yaml("- &a {x: 1, y: 1}\n- &b {y: 2, z: 2}\n- {<<: [*a, *b], x: 3, '<<': 4}"),
               R"([{"x":1,"y":1},{"y":2,"z":2},{"x":3,"<<":4,"y":1,"z":2}])");
+    EXPECT_EQ(from_yaml("- &b {x: 1}\n- !!merge <<: *b"), R"([{"x":1},{"x":1}])");
     EXPECT_THAT(from_yaml("a: 1\n<<: 2"), refused_at(2, "mapping"));
 }
 
