@@ -184,7 +184,7 @@ constexpr std::array rows{
         .with_parameters(prefix_pages),
     Route(get, "/v1/tags", list_tags, reads_some_keys, consumes::nothing)
         .with_parameters(tag_list),
-    Route(put, "/v1/tags/{name}", set_tag, any_caller, writes_keys)
+    Route(put, "/v1/tags/{name}", set_tag, any_caller, consumes::write)
         .with_parameters(of_tree)
         .with_body(),
     Route(remove, "/v1/tags/{name}", remove_tag, any_caller, consumes::write)

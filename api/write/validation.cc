@@ -136,8 +136,11 @@ private:
     void check_present_types() {
         read_present_types(true, [this] {
             for (const StoredValue& stored : values_) {
+                const ValueForm required = statemachine::form_required_by(stored.present_type);
+                // An apply may turn text into binary data.
+                if (is_tree_ && required == ValueForm::text) continue;
                 if (!call_->speaks_consul && stored.form != ValueForm::stated &&
-                    stored.form < statemachine::form_required_by(stored.present_type))
+                    stored.form < required)
                     return done_(invalid_for_type(stored.key, stored.present_type, stored.value));
             }
             enqueue(estimate_cost());

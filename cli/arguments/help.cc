@@ -71,7 +71,6 @@ struct Hint {
 // The first matching entry applies.
 constexpr std::array command_hints{
     Hint{"unlock", "", "use 'gavel locks release', or 'gavel locks break' to force a release"},
-    Hint{"export", "", "use 'gavel backup FILE', or 'gavel ls -o json' for keys and values"},
     Hint{"snapshot", "", "use 'gavel backup FILE'; 'gavel help restore' explains how to restore"},
     Hint{"lease", "", "leases are called sessions; see 'gavel session --help'"},
     Hint{"health", "", "use 'gavel doctor', or 'gavel ready' for a health check"},
@@ -85,7 +84,7 @@ constexpr std::array command_hints{
     Hint{"kv", "get", "use 'gavel get KEY', or 'gavel ls PREFIX' for several keys"},
     Hint{"kv", "put", "use 'gavel put KEY VALUE'"},
     Hint{"kv", "delete", "use 'gavel rm KEY'"},
-    Hint{"kv", "export", "use 'gavel backup FILE', or 'gavel ls -o json' for keys and values"},
+    Hint{"kv", "export", "use 'gavel export PREFIX/ DIR', or 'gavel backup FILE'"},
     Hint{"kv", "import", "use 'gavel import consul FILE'"},
     Hint{"kv", "", "use 'gavel get', 'gavel put', 'gavel rm' or 'gavel ls'"},
     Hint{"move-leader", "", "use 'gavel leader transfer'"},

@@ -274,26 +274,33 @@ private:
 
     std::optional<RollBackRefused> change_since(const Name& one, Revision revision) const {
         const KeyAt seen = timeline_.at(one, revision, level_);
+        if (!seen.known && level_ >= tree_level && belongs_to_session(one, seen, revision))
+            return std::nullopt;
         if (!seen.known) return forgotten(one);
         if (lasting_revision(seen.value) == lasting_revision(one.present)) return std::nullopt;
         return refusal(Reason::changed, one.key);
     }
 
     // Ephemeral keys live and end with their sessions, so their values need not be known.
-    bool belongs_to_session(const Name& one, const KeyAt& then) const {
+    bool belongs_to_session(const Name& one, const KeyAt& then, Revision revision) const {
         if (is_ephemeral(one.present))
             return then.known || !level_1::needs_ephemeral_key_history(level_);
         if (then.known) return is_ephemeral(then.value);
         const Ptr<KeyValue> oldest = timeline_.oldest_value(one);
         return level_ >= one_holder_level && !one.present && oldest != nullptr &&
-               oldest->session != 0 && oldest->created <= command_.to;
+               oldest->session != 0 && oldest->created <= revision;
     }
 
     std::optional<RollBackRefused> plan_for(const Name& one) {
         if (auto changed = command_.if_as_at ? change_since(one, *command_.if_as_at) : std::nullopt)
             return changed;
-        const KeyAt then = timeline_.at(one, command_.to, level_);
-        if (belongs_to_session(one, then)) {
+        KeyAt then = timeline_.at(one, command_.to, level_);
+        // A permanent key that has taken the name of an ephemeral one is new.
+        if (level_ >= tree_level && then.value && then.value->session != 0 &&
+            lasting_revision(one.present) != 0) {
+            then.value = nullptr;
+        }
+        if (belongs_to_session(one, then, command_.to)) {
             const bool hides_ordinary_value =
                 lasting_revision(then.value) != 0 && one.present->session != 0;
             if (hides_ordinary_value && level_ >= one_holder_level)

@@ -8,6 +8,9 @@
 namespace gavel::statemachine {
 namespace {
 
+// Each tag counts this much more against a quota, so that a small quota allows only a few.
+constexpr std::uint64_t tag_charge_bytes = 1'024;
+
 std::string_view key_of_tagged(const Ptr<KeyValue>& value) { return value->key; }
 
 std::uint64_t tagged_bytes(const Ptr<KeyValue>& value) {
@@ -57,6 +60,7 @@ Outcome Tags::set(Step& step, const SetTag& command, Revision revision,
     if (weight_ - freed + weight_of(*tag) > limits_.tagged_bytes)
         return LimitReached{LimitReached::What::tagged_bytes};
     std::vector<Quotas::Growth> growths;
+    if (old == nullptr) growths.push_back({command.prefix, 0, tag_charge_bytes});
     for (const auto& value : values)
         growths.push_back({value->key, 0, static_cast<std::int64_t>(tagged_bytes(value))});
     for (const auto& value : old != nullptr ? Values(old->values) : Values())
@@ -65,6 +69,7 @@ Outcome Tags::set(Step& step, const SetTag& command, Revision revision,
 
     if (old != nullptr) erase(step, *old);
     step.rows.put(tag_row(tag->id), tag);
+    quotas_.grew(tag->prefix, {0, tag_charge_bytes});
     for (const auto& value : values) {
         Row row = row_of(*tag, value);
         step.rows.put(std::move(row.key), std::move(row.value));
@@ -96,6 +101,7 @@ void Tags::erase(Step& step, const Entry& entry) {
     }
     step.rows.erase(tag_row(tag->id), measure_row(tag_row(tag->id), tag));
     weight_ -= weight_of(*tag);
+    quotas_.shrank(tag->prefix, {0, tag_charge_bytes});
     std::erase_if(by_revision_, [&entry](const auto& one) { return one.second == &entry; });
     by_name_.erase({tag->name, tag->prefix});
     tags_.erase(tag->id);
@@ -141,7 +147,7 @@ std::uint64_t Tags::bytes_under(std::string_view prefix) const {
     std::uint64_t bytes = 0;
     for (const auto& [id, entry] : tags_) {
         bytes += entry.tag->prefix.starts_with(prefix)
-                     ? entry.tag->bytes
+                     ? entry.tag->bytes + tag_charge_bytes
                      : tagged_bytes(with_prefix(entry.values, prefix));
     }
     return bytes;

@@ -58,7 +58,10 @@ TEST(Log, S27_EqualCommandsLeaveEqualStatesOverCrashesAndReplay) {
     };
     for (std::uint64_t seed = 1; seed <= 20 || (seed <= 200 && lacks_some()); ++seed) {
         Executors executors(statemachine::tight, 64);
-        statemachine::Chance chance(seed, 1 + seed % statemachine::newest_level);
+        // The newest level has the most outcomes, so it gets half of the further seeds.
+        const bool is_newest = seed > 20 && seed % 2 == 0;
+        statemachine::Chance chance(seed, is_newest ? statemachine::newest_level
+                                                    : 1 + seed % statemachine::newest_level);
         Cluster cluster({.seed = seed, .executor = &executors});
 
         ASSERT_TRUE(run_chaos(

@@ -277,8 +277,9 @@ Room::Sizes Room::wanted(const RollBack& command) const {
         const auto after = changes.upper_bound(command.to);
         const Value then = after == changes.begin() ? nullptr : std::prev(after)->second;
         // They are left out: they live and end with their sessions.
-        if (is_ephemeral(then) || is_ephemeral(present(key))) continue;
-        sizes[key] = size_of(then);
+        if (is_ephemeral(present(key))) continue;
+        if (is_ephemeral(then) && machine_.globals().level < tree_level) continue;
+        sizes[key] = is_ephemeral(then) ? 0 : size_of(then);
     }
     return sizes;
 }
@@ -296,8 +297,10 @@ Room::Sizes Room::wanted(const ApplyTree& command) const {
 }
 
 Room::Sizes Room::tagged(const SetTag& command, Revision revision) const {
-    return wanted(RollBack{
+    Sizes sizes = wanted(RollBack{
         .target = command.prefix, .is_prefix = true, .to = command.revision.value_or(revision)});
+    sizes[command.prefix] = 1'024;  // This is the charge for the tag itself.
+    return sizes;
 }
 
 // The key and those below it, also what was put there just before.

@@ -97,7 +97,7 @@ TEST_F(SchemasOverHttp, KeepTheMeaningThatTheyHadWhenTheyWereSet) {
 
     desk.gateway.raise_level();
 
-    EXPECT_EQ(put_json("app/a", R"("soon")")->status(), 200U);
+    EXPECT_EQ(put_json("app/a", R"("soon")")->status(), 201U);
     EXPECT_EQ(desk.put("/v1/schemas/app/", dates)->code(), "schema-conflict");
     EXPECT_EQ(desk.put("/v1/schemas/app/?force=true", dates)->json()["not_enforced"],
               json::array());

@@ -32,6 +32,7 @@ FakeServer cluster_for_formats(const std::string& suffix = {}) {
         "schemas":[{"prefix":"a/"},{"prefix":"b/"}],"keys_checked":1,"complete":true,
         "conflicts":[{"key":"a","violations":[{"pointer":"","reason":"x"}]}],
         "policies":[{"name":"a"}],"identities":[{"name":"a"}],"tokens":[{"id":"a"}],
+        "tags":[{"name":"a","prefix":"a/","revision":7}],
         "issuers":[{"name":"a"}],"usage":{"locks":1},
         "identity":"a","allowed":true,"erased":1,
         "quotas":[{"prefix":""},{"prefix":"a/"}],"prefix":"a/",
@@ -58,6 +59,7 @@ const std::map<std::string, std::vector<std::string>>& needs() {
         {"put", {"x"}},
         {"quota set", {"a/", "--keys", "1"}},
         {"quota rm", {"a/"}},
+        {"history", {"a"}},
         {"rollback", {"a"}},
         {"top", {"--interval", "100ms"}},
         {"issuer set", {"--audience", "a"}},
@@ -65,16 +67,23 @@ const std::map<std::string, std::vector<std::string>>& needs() {
     return all;
 }
 
-// Those that print no data of the cluster: they run a command, go on until they are stopped, or
-// print what has a form of its own or comes from another service. Their own tests look at what they
-// print.
+// Those that print no data of the cluster: they run a command, read or write trees, go on until
+// they are stopped, or print what has a form of its own or comes from another service. Their own
+// tests look at what they print.
 const std::vector<std::string>& others() {
-    static const std::vector<std::string> all{
-        "lock",          "watch",       "playground",       "completion",   "edit",
-        "backup",        "cert ca",     "cert member",      "cert client",  "cert show",
-        "login",         "restart",     "wait cluster",     "wait key",     "wait lock",
-        "import consul", "import etcd", "import zookeeper", "token rotate", "init",
-        "member init"};
+    static const std::vector<std::string> all{"lock",         "watch",
+                                              "playground",   "completion",
+                                              "edit",         "backup",
+                                              "cert ca",      "cert member",
+                                              "cert client",  "cert show",
+                                              "login",        "restart",
+                                              "wait cluster", "wait key",
+                                              "wait lock",    "import consul",
+                                              "import etcd",  "import zookeeper",
+                                              "token rotate", "init",
+                                              "member init",  "apply",
+                                              "cp",           "export",
+                                              "env"};
     return all;
 }
 
@@ -86,6 +95,7 @@ std::vector<std::string> line_for(const CommandNode& command) {
         if (!argument.required) continue;
         const bool member = argument.value.starts_with("MEMBER");
         const char* other = argument.value.starts_with("VERB") ? "read" : "a";
+        if (argument.value.ends_with('/') && !argument.value.contains('|')) other = "a/";
         line.push_back(member ? "n1" : argument.value == "FILE" ? "/dev/null" : other);
     }
     for (const auto& option : command.options) {

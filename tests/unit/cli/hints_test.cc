@@ -24,7 +24,7 @@ using testing::IsEmpty;
 TEST(Hints, NameTheEquivalentOfAnotherToolsCommandOrOption) {
     const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
         {{"unlock", "x"}, "'gavel locks release'"},
-        {{"export"}, "'gavel backup FILE'"},
+        {{"kv", "export"}, "'gavel export PREFIX/ DIR'"},
         {{"lease", "grant"}, "'gavel session --help'"},
         {{"kv", "get", "a"}, "'gavel get KEY'"},
         {{"health"}, "'gavel doctor'"},

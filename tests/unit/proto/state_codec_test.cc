@@ -83,6 +83,14 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_TRUE(equal(*gap, *decoded));
         } else if (const auto* segment = std::get_if<Ptr<LogSegment>>(&value)) {
             EXPECT_TRUE(equal(*segment, *decoded));
+        } else if (const auto* tag = std::get_if<Ptr<Tag>>(&value)) {
+            EXPECT_TRUE(equal(*tag, *decoded));
+        } else if (const auto* part = std::get_if<Ptr<StagedPart>>(&value)) {
+            EXPECT_TRUE(equal(*part, *decoded));
+        } else if (const auto* tagged = std::get_if<Ptr<TaggedValue>>(&value)) {
+            const TaggedValue& after = *std::get<Ptr<TaggedValue>>(*decoded);
+            EXPECT_EQ(after.tag, (*tagged)->tag);
+            EXPECT_EQ(*after.value, *(*tagged)->value);
         } else if (const auto* write = std::get_if<Ptr<WriteRecord>>(&value)) {
             EXPECT_TRUE(equal(*write, *decoded));
         } else if (const auto* change = std::get_if<Ptr<Change>>(&value)) {

@@ -88,7 +88,7 @@ DrawnRequest RequestGenerator::next(const Machine& state) {
             roll_back(state);
             break;
         case 13:
-            set_schema();
+            set_schema(state);
             break;
         case 14:
             set_quota();
@@ -407,14 +407,16 @@ void RequestGenerator::change_tree() {
 }
 
 // Some schemas apply to keys whose values are not JSON.
-void RequestGenerator::set_schema() {
+void RequestGenerator::set_schema(const Machine& state) {
     const std::string target = "/v1/schemas/" + name(prng_.chance(30) ? 'k' : 's');
     if (prng_.chance(40)) {
         drawn_.request = {.method = Method::remove, .target = target};
         return;
     }
     const std::string empty = R"({"description":""})";
-    const auto size = around(empty.size(), statemachine::schema_bytes_max);
+    const bool is_extended = state.globals().level >= statemachine::one_holder_level;
+    const auto size = around(empty.size(), is_extended ? statemachine::extended_schema_bytes_max
+                                                       : statemachine::schema_bytes_max);
     drawn_.request = {
         .method = Method::put,
         .target = target + "?force=true",

@@ -53,7 +53,7 @@ private:
     void transact(const statemachine::Machine& state);
     void roll_back(const statemachine::Machine& state);
     void change_tree();
-    void set_schema();
+    void set_schema(const statemachine::Machine& state);
     void set_quota();
     void change_members(const statemachine::Machine& state);
     void change_access(const statemachine::Machine& state);

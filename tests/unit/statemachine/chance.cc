@@ -19,9 +19,13 @@ Entry Chance::entry(const Machine& machine) {
     if (level_ > first_level) add_level_2(machine, entry);
     // Before the caller is drawn, who has to fit the command.
     if (machine.globals().level >= consul_level) add_level_6(machine, entry);
-    const bool is_replaceable = std::holds_alternative<DeleteKey>(entry.command) ||
-                                std::holds_alternative<PutKey>(entry.command);
-    if (machine.globals().level >= tree_level && is_replaceable && percent(35))
+    // Commands on keys and locks do not give way, so that both stay as busy as at other levels.
+    const bool is_replaceable = std::visit(
+        []<class Kind>(const Kind&) {
+            return OneOf<Kind, LeaderStart, ChangeMembers, SetQuota, SetSchema, LeaveQueue>;
+        },
+        entry.command);
+    if (machine.globals().level >= tree_level && is_replaceable && percent(45))
         entry.command = tree_command(machine);
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
@@ -181,7 +185,7 @@ Command Chance::tree_command(const Machine& machine) {
             return DiscardPuts{"key/", {recent(9)}};
         case 2:
         case 3:
-            return SetTag{name("t", 3), "key/",
+            return SetTag{name("t", 2), "key/",
                           percent(40) ? std::optional(recent(30)) : std::nullopt, percent(50)};
         case 4:
             return RemoveTag{name("t", 3), "key/"};

@@ -68,6 +68,18 @@ TEST(ApplyTree, RefusesIfAKeyWasDeletedSinceThePlan) {
               (Outcome{RollBackRefused{RollBackRefused::Reason::changed, "a/y"}}));
 }
 
+TEST(ApplyTree, AndItsUndoingIgnoreABusyEphemeralKey) {
+    Driver driver = tree_driver({.versions_per_key = 2});
+    const PutKey heartbeat{.key = "a/heartbeat", .session = driver.open()};
+    driver.run(heartbeat);
+    const Revision applied = driver.run(tree_with({{"a/x", "1"}})).revision;
+    for (int i = 0; i < 5; ++i) driver.run(heartbeat);
+
+    RollBack undo = tree_back_to(applied - 1);
+    undo.if_as_at = applied;
+    EXPECT_EQ(driver.outcome(undo), Outcome{RolledBack{.deleted = 1}});
+}
+
 TEST(ApplyTree, IsRefusedUnlessOneRollbackCanUndoIt) {
     Driver driver = tree_driver({.tree_keys = 2, .tree_bytes = 10});
     const Outcome too_large = TooMuch{TooMuch::What::tree_size};
@@ -151,6 +163,16 @@ TEST(Tag, KeepsItsValuesAfterTheHistoryHasLostThem) {
     EXPECT_FALSE(state.key_at("a/x", tagged).known);
 }
 
+TEST(Tag, HasNoPermanentKeyWhereItHadAnEphemeralOne) {
+    Driver driver = tree_driver();
+    const SessionId session = driver.open();
+    const Revision tagged = driver.run(PutKey{.key = "a/x", .session = session}).revision;
+    driver.run(SetTag{"v", "a/"});
+    driver.run(EndSession{session});
+    driver.put("a/x", "1");
+    EXPECT_EQ(driver.outcome(tree_back_to(tagged)), Outcome{RolledBack{.deleted = 1}});
+}
+
 TEST(Tag, IsFoundByTheLongestPrefixAndReplacedOnlyOnRequest) {
     Driver driver = tree_driver();
     const Revision first = driver.put("a/b/x", "1");
@@ -174,10 +196,10 @@ TEST(Tag, CountsAgainstTheQuotaUntilItIsRemoved) {
     Driver driver = tree_driver();
     driver.put("a/x", "1234567");
     driver.run(SetTag{"one", "a/"});
-    driver.run(SetQuota{"a/", {.bytes = 25}});
+    driver.run(SetQuota{"a/", {.bytes = 2'077}});
     driver.restart();
     EXPECT_EQ(driver.outcome(SetTag{"two", "a/"}),
-              (Outcome{QuotaExceeded{QuotaExceeded::What::bytes, "a/", 25, 20, 10}}));
+              (Outcome{QuotaExceeded{QuotaExceeded::What::bytes, "a/", 2'077, 1'044, 1'034}}));
     EXPECT_TRUE(std::holds_alternative<TagSet>(driver.outcome(SetTag{"one", "a/", {}, true})));
     driver.run(RemoveTag{"one", "a/"});
     EXPECT_TRUE(std::holds_alternative<TagSet>(driver.outcome(SetTag{"two", "a/"})));
