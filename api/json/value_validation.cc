@@ -41,9 +41,8 @@ std::vector<JsonSchema::Reason> validate_typed_value(const JsonSchema& schema,
     effort.spend(nodes * effort_per_source_node);
     if (!document) return {{"", document.error().why}};
     for (const Document::Entry& root : document->roots) {
-        auto reasons = effort.spend(effort_per_source_node)
-                           ? schema.judge(document->to_json(root), effort)
-                           : std::vector<JsonSchema::Reason>{{"", std::string(too_much_effort)}};
+        if (!effort.spend(effort_per_source_node)) return {{"", std::string(too_much_effort)}};
+        auto reasons = schema.judge(document->to_json(root), effort);
         for (auto& reason : reasons)
             reason.text = error_at_line(reason.text, document->line_of(root, reason.pointer)).why;
         if (!reasons.empty()) return reasons;

@@ -385,16 +385,8 @@ void revoke_if_own(const CallPtr& call, statemachine::TokenId id) {
             };
             if (std::ranges::any_of(rotation_chain(*state, id), is_own))
                 return change_access(back, statemachine::RemoveOwnToken{id});
-            // An earlier attempt may have revoked the token. The command then gets its outcome.
-            respond_if_repeated(
-                back,
-                [id](const CallPtr& repeat, const core::Executed&) {
-                    change_access(repeat, statemachine::RemoveOwnToken{id});
-                },
-                [](const CallPtr& first) {
-                    using statemachine::AccessRefused;
-                    respond(first, problem_of(AccessRefused{AccessRefused::Reason::no_such_token}));
-                });
+            using statemachine::AccessRefused;
+            respond(back, problem_of(AccessRefused{AccessRefused::Reason::no_such_token}));
         });
 }
 

@@ -272,23 +272,30 @@ private:
         return refusal(Reason::compacted, one.key, timeline_.known_from(one));
     }
 
+    // An ephemeral key that is written often soon loses its history. If the key and its session
+    // (whose ID is a revision) are both older, it counts as having been ephemeral at the revision.
+    bool is_heartbeat_since(const Name& one, Revision revision) const {
+        const Ptr<KeyValue> oldest = timeline_.oldest_value(one);
+        return level_ >= tree_level && lasting_revision(one.present) == 0 && oldest != nullptr &&
+               oldest->session != 0 && std::max(oldest->session, oldest->created) <= revision;
+    }
+
     std::optional<RollBackRefused> change_since(const Name& one, Revision revision) const {
         const KeyAt seen = timeline_.at(one, revision, level_);
-        if (!seen.known && level_ >= tree_level && belongs_to_session(one, seen, revision))
-            return std::nullopt;
+        if (!seen.known && is_heartbeat_since(one, revision)) return std::nullopt;
         if (!seen.known) return forgotten(one);
         if (lasting_revision(seen.value) == lasting_revision(one.present)) return std::nullopt;
         return refusal(Reason::changed, one.key);
     }
 
     // Ephemeral keys live and end with their sessions, so their values need not be known.
-    bool belongs_to_session(const Name& one, const KeyAt& then, Revision revision) const {
+    bool belongs_to_session(const Name& one, const KeyAt& then) const {
         if (is_ephemeral(one.present))
             return then.known || !level_1::needs_ephemeral_key_history(level_);
         if (then.known) return is_ephemeral(then.value);
         const Ptr<KeyValue> oldest = timeline_.oldest_value(one);
         return level_ >= one_holder_level && !one.present && oldest != nullptr &&
-               oldest->session != 0 && oldest->created <= revision;
+               oldest->session != 0 && oldest->created <= command_.to;
     }
 
     std::optional<RollBackRefused> plan_for(const Name& one) {
@@ -300,7 +307,7 @@ private:
             lasting_revision(one.present) != 0) {
             then.value = nullptr;
         }
-        if (belongs_to_session(one, then, command_.to)) {
+        if (belongs_to_session(one, then)) {
             const bool hides_ordinary_value =
                 lasting_revision(then.value) != 0 && one.present->session != 0;
             if (hides_ordinary_value && level_ >= one_holder_level)

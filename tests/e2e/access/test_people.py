@@ -223,15 +223,6 @@ def test_a_workload_cannot_end_the_sessions_of_a_shared_identity(cluster: Access
     other_job.call('POST', f'sessions/{session}/keepalive')
 
 
-def test_a_repeated_revocation_of_an_own_token_gets_the_first_response(company: Company) -> None:
-    laptop, phone = (company.sign_in('ann', 'payments') for _ in range(2))
-    target = f'access/tokens/{phone.token_id}'
-    first = laptop.call('DELETE', target, Idempotency_Key='first')
-
-    assert laptop.call('DELETE', target, Idempotency_Key='first') == first
-    assert laptop.ask('DELETE', target, Idempotency_Key='second').status == 404
-
-
 def test_the_recovery_report_names_the_granted_policies(cluster: AccessCluster, company: Company,
                                                         request: pytest.FixtureRequest) -> None:
     cluster.gavel('sudo backup backup')

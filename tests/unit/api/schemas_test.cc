@@ -400,6 +400,7 @@ const std::string dear_value = '"' + std::string(100, 'a') + '"';
 
 // Many values that may each take their time must not take it one after the other.
 TEST_F(SchemasOverHttp, JudgeATransactionAsOne) {
+    desk.options.request_timeout = std::chrono::minutes(2);  // Only the budget may decide.
     desk.put("/v1/schemas/app/", dear);
     const auto transact = [&](int count) {
         std::string puts;
