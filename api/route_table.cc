@@ -182,8 +182,7 @@ constexpr std::array rows{
     Route(get, "/v1/diff", get_diff, any_caller, consumes::nothing).with_parameters(diff_pages),
     Route(get, "/v1/deleted", list_deleted_keys, any_caller, consumes::nothing)
         .with_parameters(prefix_pages),
-    Route(get, "/v1/tags", list_tags, reads_some_keys, consumes::nothing)
-        .with_parameters(tag_list),
+    Route(get, "/v1/tags", list_tags, reads_some_keys, consumes::nothing).with_parameters(tag_list),
     Route(put, "/v1/tags/{name}", set_tag, any_caller, consumes::write)
         .with_parameters(of_tree)
         .with_body(),

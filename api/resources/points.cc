@@ -165,12 +165,13 @@ Result<std::optional<Point>, Problem> point_parameter(const Call& call, std::str
         name, point.error().why + (text->contains(' ') ? "; in a query, write + as %2B" : ""));
 }
 
-void resolve_points(const CallPtr& call, NameRange scope, std::vector<std::optional<Point>> points,
-                    std::function<void(const CallPtr&, const ResolvedPoints&)> then) {
+void resolve_points(const CallPtr& call, const NameRange& scope,
+                    const std::vector<std::optional<Point>>& points,
+                    const std::function<void(const CallPtr&, const ResolvedPoints&)>& then) {
     resolve_remaining(call, scope, points, {}, then);
 }
 
-void resolve_start(const CallPtr& call, NameRange scope, const Point& point,
+void resolve_start(const CallPtr& call, const NameRange& scope, const Point& point,
                    std::function<void(const CallPtr&, Revision, bool)> then) {
     resolve_one(call, scope, point,
                 [then = std::move(then)](const CallPtr& back, const ResolvedPoint& resolved) {

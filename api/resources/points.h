@@ -31,14 +31,15 @@ using ResolvedPoints = std::vector<std::optional<statemachine::Revision>>;
 // Resolves the points for a key or a prefix, and calls `then` on the HTTP thread, or responds with
 // an error. Revisions are passed through unchecked, and if there are only those, `then` is called
 // at once. Any other point requires the right to read the scope. The call's `needs` are unchanged.
-void resolve_points(const CallPtr& call, statemachine::NameRange scope,
-                    std::vector<std::optional<Point>> points,
-                    std::function<void(const CallPtr& call, const ResolvedPoints& revisions)> then);
+void resolve_points(
+    const CallPtr& call, const statemachine::NameRange& scope,
+    const std::vector<std::optional<Point>>& points,
+    const std::function<void(const CallPtr& call, const ResolvedPoints& revisions)>& then);
 
 // Does the same for the start of a log, which may be older than the history. If a time cannot be
 // resolved for certain, `since` precedes all retained changes after that time.
 void resolve_start(
-    const CallPtr& call, statemachine::NameRange scope, const Point& point,
+    const CallPtr& call, const statemachine::NameRange& scope, const Point& point,
     std::function<void(const CallPtr& call, statemachine::Revision since, bool is_certain)> then);
 
 }  // namespace gavel::api

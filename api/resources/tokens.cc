@@ -363,7 +363,7 @@ std::optional<Problem> reject_ending_shared_sessions(const Call& call) {
     RequestReader request(call);
     const bool now = request.permission("now");
     const bool is_immediate = request.take(intervention_of(call)).is_immediate;
-    if (request.problem()) return *request.problem();
+    if (request.problem()) return request.problem();
     if (!now && !is_immediate) return std::nullopt;
     return Problem{ProblemCode::forbidden,
                    "other subjects may sign in as the identity " + who.rights->identity().name +

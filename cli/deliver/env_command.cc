@@ -1,6 +1,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
+#include <format>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -76,7 +77,7 @@ void add_tree_variables(Variables& variables, const std::string& prefix, const T
         if (is_folder_marker(relative, stored)) continue;
         const std::string key = prefix + relative;
         const auto refusal = [&key](const std::string& why) {
-            return CommandFailure("key '" + key + "' " + why, exit_invalid);
+            return CommandFailure(std::format("key '{}' {}", key, why), exit_invalid);
         };
         const std::string name = variable_name_of(relative);
         const std::string_view value = without_final_line_end(stored.bytes);
@@ -85,7 +86,7 @@ void add_tree_variables(Variables& variables, const std::string& prefix, const T
         if (const auto [other, is_new] = key_of.emplace(name, key); !is_new)
             throw refusal("and key '" + other->second + "' both set " + name + "; rename one");
         if (is_protected_variable(name) && !std::ranges::contains(options.allowed, name))
-            throw refusal("would set " + name + "; rename the key, or pass --allow " + name);
+            throw refusal(std::format("would set {0}; rename the key, or pass --allow {0}", name));
         if (value.contains('\0') || !valid_utf8(value))
             throw refusal("is not UTF-8 text without NUL; deliver it with gavel export");
         if (name.size() + value.size() + 2 > variable_bytes_max)

@@ -1,5 +1,6 @@
 #include "cli/deliver/exporter.h"
 
+#include <format>
 #include <nlohmann/json.hpp>
 #include <ostream>
 #include <utility>
@@ -33,8 +34,9 @@ FolderFiles Exporter::files_of(const Tree& tree, std::vector<std::string>& rende
     if (keys.empty()) throw CommandFailure("no keys start with '" + prefix + "'", exit_not_found);
     for (const std::string& name : options_.required) {
         if (!keys.contains(name))
-            throw CommandFailure("the required key '" + prefix + name + "' does not exist",
-                                 exit_not_found);
+            throw CommandFailure(
+                std::format("the required key '{}{}' does not exist", prefix, name),
+                exit_not_found);
     }
     for (const Template& each : templates_) rendered.push_back(each.render(keys, prefix));
     for (std::size_t at = 0; at < templates_.size(); ++at) {

@@ -94,8 +94,8 @@ void TreeMirror::complete(const EventId& id) {
     bool differs = !position_;
     if (!position_) tree_.values.clear();
     for (auto& [name, value] : std::exchange(changes_, {})) {
-        if (value) tree_.values[name].bytes = *std::move(value);
         if (value || tree_.values.erase(name) > 0) differs = true;
+        if (value) tree_.values[name].bytes = *std::move(value);
     }
     position_ = id;
     if (!differs) return;

@@ -40,7 +40,7 @@ std::variant<Ptr<Rights>, Outcome> plan_person(const AccessState& state, const L
         return AccessRefused{Reason::issuer_changed, issuer.name};
     Identity identity{.name = change.identity,
                       .person = Person{.issuer = issuer.name, .subject = change.origin.subject}};
-    if (const auto stored = state.rights_of_name(change.identity)) {
+    if (auto stored = state.rights_of_name(change.identity)) {
         const auto& known = stored->identity().person;
         if (!known || known->issuer != issuer.name || known->subject != change.origin.subject)
             return AccessRefused{Reason::name_taken, change.identity};

@@ -14,7 +14,7 @@ inline void need_tree_access(const PermissionSink& need, const std::string& pref
     constexpr auto kind = Permission::Kind::prefix;
     need.key(verb::write, prefix, kind);
     need.key(verb::read, prefix, kind);
-    if (past) need.add({kind, Realm::config, verb::history, prefix, *past});
+    if (past) need.add({kind, Realm::config, verb::history, prefix, past});
 }
 
 inline std::uint64_t puts_cost(const std::vector<PutOperation>& puts) {

@@ -145,7 +145,7 @@ TEST(TimeSearch, ResolvesThisMorningAlthoughTheDeploymentBeforeHasExpired) {
     DatedCluster cluster;
     const TimeMs before_all = cluster.now - 1;
     for (int i = 0; i < 600; ++i) cluster.put("a/" + std::to_string(i));
-    cluster.pass(60 * 24 * 60 * one_minute);
+    cluster.pass(one_minute * 60 * 24 * 60);
     const Revision today = cluster.put("a/1", "bad");
     ASSERT_GT(cluster.floor("a/"), 0U);
 
