@@ -138,7 +138,7 @@ void set_past(Settings& settings) {
     if (prng.chance(60)) limits.versions_per_key = prng.between(1, 12);
     if (prng.chance(50)) limits.version_ms = static_cast<std::int64_t>(prng.between(500, 15'000));
     if (prng.chance(30)) limits.version_bytes = prng.between(1'000, 20'000);
-    if (prng.chance(20)) limits.rolled_back_keys = 2;
+    if (prng.chance(20)) limits.rolled_back_keys = limits.tree_keys = 2;
 }
 
 // Sessions lapse by the dozen, and are ended in many small portions. By numbers of its own.

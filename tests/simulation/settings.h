@@ -45,7 +45,7 @@ struct Settings {
     bool learner_modes_differ{};  // Each start of a member has one of its own.
     core::Core::Limits core_limits{};
     paxos::Limits paxos_limits{};
-    statemachine::Limits state_limits{};
+    statemachine::Limits state_limits{.idle_person_ms = 2'000};  // So people expire within a run.
     Time chaos{};  // How long faults are injected and clients work; then all is healed.
 
     // Network.

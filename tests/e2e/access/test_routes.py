@@ -32,7 +32,7 @@ def test_every_member_denies_every_route_without_writing_to_the_replicated_log(r
 
 
 def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: Run) -> None:
-    with AccessCluster(run) as cluster, ThreadPoolExecutor(64) as pool:
+    with AccessCluster(run) as cluster, ThreadPoolExecutor(128) as pool:
         cluster.deny_by_default()
         cluster.enrol('admin', is_operator=True)
         fired = cluster.token_for('admin')
