@@ -21,6 +21,13 @@ inline std::uint64_t puts_cost(const std::vector<PutOperation>& puts) {
     return sum_costs(puts, [](const PutOperation& put) { return staged_bytes(put); });
 }
 
+// This is the cost of removing the tag, if it exists.
+inline std::uint64_t tag_cost(const CostBasis& basis, std::string_view name,
+                              std::string_view prefix) {
+    const Tag* tag = basis.tables.tags.named(name, prefix);
+    return tag != nullptr ? tag->keys * name_cost + tag->bytes : 0;
+}
+
 template <>
 struct Rules<StagePuts> : UsesNoSession, AcquiresNoLock, HasNoReserve {
     static Outcome apply(Tables& tables, Step& step, const StagePuts& command) {
@@ -58,8 +65,12 @@ struct Rules<ApplyTree> : ChangesOnlyKeys, UsesNoSession, HasNoReserve {
         need_tree_access(need, command.prefix, command.if_as_at);
     }
     static std::uint64_t cost(const CostBasis& basis, const ApplyTree& command) {
-        if (!command.parts.empty()) return cost_max;
-        return puts_cost(command.puts) + prefix_cost(basis, command.prefix);
+        const auto of_part = [&basis](Revision id) {
+            const StagedPart* part = basis.tables.staging.find(id);
+            return part != nullptr ? puts_cost(part->puts) : 0;
+        };
+        return sum_costs(command.parts, of_part) + puts_cost(command.puts) +
+               prefix_cost(basis, command.prefix);
     }
 };
 
@@ -78,7 +89,11 @@ struct Rules<SetTag> : UsesNoSession, AcquiresNoLock, HasNoReserve {
         need_tree_access(need, command.prefix, command.revision);
     }
     static std::uint64_t cost(const CostBasis& basis, const SetTag& command) {
-        return command.revision || command.replaces ? cost_max : prefix_cost(basis, command.prefix);
+        const RollBack reading{.target = command.prefix,
+                               .is_prefix = true,
+                               .to = command.revision.value_or(basis.tables.globals.revision())};
+        return Rules<RollBack>::cost(basis, reading) +
+               tag_cost(basis, command.name, command.prefix);
     }
 };
 
@@ -91,8 +106,7 @@ struct Rules<RemoveTag> : UsesNoSession, AcquiresNoLock, HasReserve<KeyPool::del
         need_tree_access(need, command.prefix);
     }
     static std::uint64_t cost(const CostBasis& basis, const RemoveTag& command) {
-        const Tag* tag = basis.tables.tags.named(command.name, command.prefix);
-        return tag != nullptr ? tag->keys * name_cost + tag->bytes : 0;
+        return tag_cost(basis, command.name, command.prefix);
     }
 };
 

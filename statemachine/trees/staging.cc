@@ -30,6 +30,11 @@ Outcome Staging::add(Step& step, const StagePuts& command) {
     return Done{};
 }
 
+const StagedPart* Staging::find(Revision id) const {
+    const auto at = parts_.find(id);
+    return at != parts_.end() ? at->second.part.get() : nullptr;
+}
+
 std::vector<Ptr<StagedPart>> Staging::take(Step& step, std::string_view prefix,
                                            std::span<const Revision> parts) {
     std::vector<Ptr<StagedPart>> taken;

@@ -19,6 +19,7 @@ public:
     explicit Staging(const Limits& limits) : limits_(limits) {}
 
     Outcome add(Step& step, const StagePuts& command);
+    const StagedPart* find(Revision id) const;  // Returns null if there is no such part.
     // Removes and returns those of the parts that exist and belong to the prefix.
     std::vector<Ptr<StagedPart>> take(Step& step, std::string_view prefix,
                                       std::span<const Revision> parts);
