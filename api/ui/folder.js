@@ -34,12 +34,13 @@ const folderViews = [['config', 'Keys'], ['history', 'History'], ['deleted', 'De
 
 /**
  * Returns the folder's name and the links to its views. `isPage` is false on a view that only belongs to the view `kind`.
+ * They are one element, as the title of an error is, so that the filter below them keeps its place and its focus.
  * @param {string} folder @param {string} kind @param {boolean} isPage @param {Child} [button]
  */
-export const folderHeading = (folder, kind, isPage, button) => [
+export const folderHeading = (folder, kind, isPage, button) => h('div', null,
     h('div', {class: 'heading'}, h('div', null, folder ? [breadcrumb('config', 'Configuration'), nameTitle(folder, (parent) => hrefTo(kind, parent))] : [null, title('Configuration')]), button),
     h('nav', {class: 'tabs', 'aria-label': 'Views of this folder'},
-        folderViews.map(([each, text]) => h('a', {href: hrefTo(each, folder), 'aria-current': each === kind && (isPage ? 'page' : 'true')}, text)))];
+        folderViews.map(([each, text]) => h('a', {href: hrefTo(each, folder), 'aria-current': each === kind && (isPage ? 'page' : 'true')}, text))));
 
 /** @param {Place} place @param {Child} [button] @param {Child} [words] */
 const prefixField = ({name, query}, button, words) =>
