@@ -266,6 +266,13 @@ inline constexpr auto fields<SignIn> = Fields{
 };
 
 template <>
+inline constexpr auto fields<WithdrawPerson> = Fields{
+    field<1, &WithdrawPerson::origin, Nested>,
+    field<2, &WithdrawPerson::issuer_revision>,
+    field<3, &WithdrawPerson::issued_at>,
+};
+
+template <>
 inline constexpr auto fields<RotateToken> = Fields{
     field<1, &RotateToken::id, Fixed64>,
     field<2, &RotateToken::digest, TokenDigest>,
@@ -286,6 +293,7 @@ inline constexpr auto alternatives<AccessChange> = Alternatives{
     alternative<10, SignIn>,
     alternative<11, RotateToken>,
     alternative<12, RemoveOwnToken, Unwrapped<&RemoveOwnToken::id, Fixed64>, people_level>,
+    alternative<13, WithdrawPerson, Nested, people_level>,
 };
 
 }  // namespace gavel::proto::wire

@@ -260,6 +260,10 @@ Result<RowValue> decode_row(Table table, std::string_view bytes) {
             return decoded_row<TaggedValue>(bytes);
         case Table::staged:
             return decoded_row<StagedPart>(bytes);
+        case Table::jobs:
+            return decoded_row<Job>(bytes);
+        case Table::runs:
+            return decoded_row<JobRun>(bytes);
         case Table::access:
             return decoded_access_row(bytes);
     }

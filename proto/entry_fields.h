@@ -70,6 +70,28 @@ bool has_limit_only_if_shared(const Request& request) {
     return request.mode == LockMode::shared || request.limit == 0;
 }
 
+using RunLabel = Text<run_label_bytes_max>;
+using Period = UpTo<job_period_ms_max>;
+
+inline bool has_a_label_or_a_period(const RunTerms& terms) {
+    if (terms.every == 0) return !terms.label.empty() && terms.offset == 0;
+    return terms.every >= job_period_ms_min && terms.offset < terms.every;
+}
+
+template <>
+inline constexpr auto fields<RunTerms> = Fields{
+    field<1, &RunTerms::label, RunLabel>,
+    field<2, &RunTerms::every, Period>,
+    field<3, &RunTerms::offset, Period>,
+    field<4, &RunTerms::attempts, UpTo<run_attempts_max, 1>>,
+    check<has_a_label_or_a_period>,
+};
+
+template <class Request>
+bool is_a_run_only_if_exclusive(const Request& request) {
+    return request.mode == LockMode::exclusive || !request.details.run;
+}
+
 template <>
 inline constexpr auto fields<AcquireLock> = Fields{
     field<1, &AcquireLock::name, LockName>,
@@ -82,6 +104,8 @@ inline constexpr auto fields<AcquireLock> = Fields{
     field<8, &AcquireLock::leave_after, Duration>,
     field<9, &AcquireLock::session_name, Label>,
     field<10, &AcquireLock::lock_delay, Duration>,
+    inner_field<11, &AcquireLock::details, &LockDetails::run, Optional<Nested>, job_level>,
+    check<&is_a_run_only_if_exclusive<AcquireLock>>,
     check<&has_limit_only_if_shared<AcquireLock>>,
 };
 
@@ -109,6 +133,7 @@ inline constexpr auto fields<AcquireLocks> = Fields{
     field<6, &AcquireLocks::leave_after, Duration>,
     field<7, &AcquireLocks::session_name, Label>,
     field<8, &AcquireLocks::lock_delay, Duration>,
+    derived<&AcquireLocks::details, &LockDetails::run>,  // It is never set.
     check<names_distinct_locks>,
 };
 
@@ -121,6 +146,8 @@ inline constexpr auto fields<ReleaseLock> = Fields{
     field<5, &ReleaseLock::reason, Label>,
     field<6, &ReleaseLock::author, Label>,
     field<7, &ReleaseLock::asks_first>,
+    field<8, &ReleaseLock::exit_code, Optional<UpTo<exit_code_max>>, job_level>,
+    field<9, &ReleaseLock::was_not_started, Number, job_level>,
 };
 
 template <>
@@ -136,6 +163,9 @@ inline constexpr auto fields<EndLockDelay> = Fields{
     field<1, &EndLockDelay::name, LockName>,
     field<2, &EndLockDelay::delayed_at>,
 };
+
+template <>
+inline constexpr auto fields<ForgetJob> = Fields{field<1, &ForgetJob::lock, LockName>};
 
 // ---- Keys ---------------------------------------------------------------------------------------
 
@@ -153,6 +183,13 @@ inline constexpr auto fields<Guard> = Fields{
     field<4, &Guard::locks_held, Number, one_holder_level>,
 };
 
+using KeyTtl = UpTo<key_ttl_ms_max>;
+
+template <class Put>
+bool has_ttl_only_without_session(const Put& put) {
+    return put.ttl == 0 || put.session == 0;
+}
+
 template <>
 inline constexpr auto fields<PutKey> = Fields{
     field<1, &PutKey::key, KeyName>,
@@ -165,6 +202,8 @@ inline constexpr auto fields<PutKey> = Fields{
     field<10, &PutKey::reason, Label>,
     field<11, &PutKey::schema>,
     field<12, &PutKey::form, Enum<ValueForm::json>, one_holder_level>,
+    field<13, &PutKey::ttl, KeyTtl, key_ttl_level>,
+    check<&has_ttl_only_without_session<PutKey>>,
 };
 
 template <>
@@ -218,6 +257,8 @@ inline constexpr auto fields<PutOperation> = Fields{
     field<4, &PutOperation::session>,
     field<5, &PutOperation::schema>,
     field<6, &PutOperation::form, Enum<ValueForm::json>, one_holder_level>,
+    field<7, &PutOperation::ttl, KeyTtl, key_ttl_level>,
+    check<&has_ttl_only_without_session<PutOperation>>,
 };
 
 inline FormatLevel level_of_deletion(const DeleteOperation& operation) {
@@ -274,7 +315,7 @@ inline constexpr auto fields<RollBack> = Fields{
 template <class Tree>
 bool has_only_puts_of_its_tree(const Tree& tree) {
     return std::ranges::all_of(tree.puts, [&tree](const PutOperation& put) {
-        return put.key.starts_with(tree.prefix) && put.session == 0;
+        return put.key.starts_with(tree.prefix) && put.session == 0 && put.ttl == 0;
     });
 }
 
@@ -509,6 +550,8 @@ inline constexpr auto alternatives<Command> = Alternatives{
     command_field<42, ApplyTree, tree_level>,
     command_field<43, SetTag, tree_level>,
     command_field<44, RemoveTag, tree_level>,
+    command_field<45, ForgetJob, job_level>,
+    command_field<46, ExpireKeys, key_ttl_level>,
 };
 
 template <>

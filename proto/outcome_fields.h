@@ -26,6 +26,17 @@ inline constexpr auto fields<LockGranted> = Fields{
     field<2, &LockGranted::since>,
     field<3, &LockGranted::fresh>,
     field<4, &LockGranted::session>,
+    field<5, &LockGranted::label, Text<run_label_bytes_max>>,
+    field<6, &LockGranted::attempt>,
+};
+
+template <>
+inline constexpr auto fields<RunRefused> = Fields{
+    field<1, &RunRefused::reason, Enum<RunRefused::Reason::label_too_old>>,
+    field<2, &RunRefused::state, Enum<RunState::interrupted>>,
+    field<3, &RunRefused::token>,
+    field<4, &RunRefused::exit_code>,
+    field<5, &RunRefused::label, Text<run_label_bytes_max>>,
 };
 
 template <>
@@ -164,7 +175,7 @@ inline constexpr auto fields<PastErased> = Fields{field<1, &PastErased::values>}
 // The limits from `policies` on came with level 3, and those from `own_locks` on with level 8.
 template <>
 inline constexpr auto fields<LimitReached> = Fields{
-    field<1, &LimitReached::what, Enum<LimitReached::What::staged_time>>,
+    field<1, &LimitReached::what, Enum<LimitReached::What::jobs>>,
 };
 
 template <>
@@ -275,6 +286,7 @@ inline constexpr auto alternatives<Outcome> = Alternatives{
     alternative<46, TreeApplied>,
     alternative<47, TagSet>,
     alternative<48, TagRefused>,
+    alternative<49, RunRefused>,
 };
 
 }  // namespace gavel::proto::wire

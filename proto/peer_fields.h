@@ -70,7 +70,7 @@ inline bool has_table_or_no_key(const RowKey& row) {
 
 template <>
 inline constexpr auto fields<RowKey> = Fields{
-    field<1, &RowKey::table, Enum<Table::staged>>,
+    field<1, &RowKey::table, Enum<Table::runs>>,
     field<2, &RowKey::key, Text<row_key_bytes_max>>,
     check<has_table_or_no_key>,
 };

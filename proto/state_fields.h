@@ -52,6 +52,7 @@ inline constexpr auto fields<Holder> = Fields{
     field<5, &Holder::lock, LockName>,
     field<6, &Holder::mode, Enum<LockMode::shared>>,
     field<7, &Holder::limit>,
+    inner_field<8, &Holder::details, &LockDetails::run, Optional<Nested>, job_level>,
 };
 
 template <>
@@ -95,6 +96,37 @@ inline constexpr auto fields<Waiter> = Fields{
     field<12, &Waiter::identity>,
     field<13, &Waiter::leave_after, Duration>,
     field<14, &Waiter::member>,
+    inner_field<15, &Waiter::details, &LockDetails::run, Optional<Nested>, job_level>,
+};
+
+// ---- Jobs (level 9) -----------------------------------------------------------------------------
+
+template <>
+inline constexpr auto fields<Job> = Fields{
+    field<1, &Job::lock, LockName>,
+    field<2, &Job::every, Period>,
+    field<3, &Job::offset, Period>,
+    field<4, &Job::attempts, UpTo<run_attempts_max>>,
+    field<5, &Job::created_at>,
+    field<6, &Job::succeeded_at>,
+    field<7, &Job::failures>,
+    field<8, &Job::forgotten, RunLabel>,
+    field<9, &Job::owner>,
+};
+
+template <>
+inline constexpr auto fields<JobRun> = Fields{
+    field<1, &JobRun::lock, LockName>,
+    field<2, &JobRun::token>,
+    field<3, &JobRun::label, RunLabel>,
+    field<4, &JobRun::attempt, UpTo<run_attempts_max>>,
+    field<5, &JobRun::session>,
+    field<6, &JobRun::host, Label>,
+    field<7, &JobRun::identity, AccessNameOrNone>,
+    field<8, &JobRun::started_at>,
+    field<9, &JobRun::ended_at>,
+    field<10, &JobRun::state, Enum<RunState::interrupted>>,
+    field<11, &JobRun::exit_code, UpTo<exit_code_max>>,
 };
 
 // ---- Keys ---------------------------------------------------------------------------------------
@@ -122,6 +154,8 @@ inline constexpr auto key_fields = Fields{
     field<12, &Key::deleted_before>,
     field<13, &Key::identity, CommonText<access_name_bytes_max>>,
     field<14, &Key::marks, NestedIfSet>,
+    field<15, &Key::ttl, KeyTtl, key_ttl_level>,
+    field<16, &Key::expires_at, Duration, key_ttl_level>,
 };
 
 template <>
@@ -139,6 +173,7 @@ inline constexpr auto fields<KeyDeletion> = Fields{
     field<5, &KeyDeletion::author, Label>,
     field<6, &KeyDeletion::reason, Label>,
     field<7, &KeyDeletion::identity, AccessNameOrNone>,
+    field<8, &KeyDeletion::is_expiry, Number, key_ttl_level>,
 };
 
 template <>
@@ -224,6 +259,7 @@ template <>
 inline constexpr auto fields<KeyDeletedEvent> = Fields{
     field<1, &KeyDeletedEvent::key, KeyName>,
     field<2, &KeyDeletedEvent::version>,
+    field<3, &KeyDeletedEvent::is_expiry, Number, key_ttl_level>,
 };
 
 template <>

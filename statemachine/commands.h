@@ -86,6 +86,10 @@ struct ReleaseLock {
     std::string author{};
     // Of force: the holders' sessions are only dismissed, and the outcome is LockHeld.
     bool asks_first{};
+    // From level 9 on, a holder reports at most one of these about its run. A run that was not
+    // started is removed, so it does not count as an attempt.
+    std::optional<std::uint64_t> exit_code{};
+    bool was_not_started{};
     bool operator==(const ReleaseLock&) const = default;
 };
 
@@ -156,6 +160,7 @@ struct PutKey {
     // put is executed only if that is the one that governs the key.
     Revision schema{};
     ValueForm form{};
+    DurationMs ttl{};  // From level 9 on, the key expires after this time; 0 means never.
     bool operator==(const PutKey&) const = default;
 };
 
@@ -220,6 +225,7 @@ struct PutOperation {
     SessionId session{};  // As in PutKey.
     Revision schema{};    // Likewise.
     ValueForm form{};
+    DurationMs ttl{};  // As in PutKey.
     bool operator==(const PutOperation&) const = default;
 };
 struct DeleteOperation {
@@ -476,7 +482,7 @@ struct DiscardPuts {
 
 // Writes those of the puts that differ from their keys, all at one revision or none. It is refused
 // unless one RollBack of the prefix could undo it. Every put is below the prefix and has no
-// session.
+// session or TTL.
 struct ApplyTree {
     std::string prefix{};
     std::vector<Revision> parts{};  // These hold further puts, and are used up.
@@ -506,12 +512,25 @@ struct RemoveTag {
     bool operator==(const RemoveTag&) const = default;
 };
 
+// Removes a job with the records of its runs, unless one is running; from level 9 on.
+struct ForgetJob {
+    std::string lock{};
+    bool operator==(const ForgetJob&) const = default;
+};
+
+// Deletes the keys whose TTLs have elapsed, the earliest first and at most
+// Limits::expired_per_command of them; from level 9 on. Only the leader proposes it.
+struct ExpireKeys {
+    bool operator==(const ExpireKeys&) const = default;
+};
+
 using Command =
     std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
                  LeaveQueue, EndLockDelay, PutKey, DeleteKey, ChangeMembers, PinMembers,
                  AcquireLocks, Transact, DeletePrefix, RollBack, SetQuota, SetSchema,
                  ExpireSessions, RaiseLevel, ChangeAccess, NoteTokenUses, ErasePast, ConsulTransact,
-                 EndKeyDelays, ResumeLocks, StagePuts, DiscardPuts, ApplyTree, SetTag, RemoveTag>;
+                 EndKeyDelays, ResumeLocks, StagePuts, DiscardPuts, ApplyTree, SetTag, RemoveTag,
+                 ForgetJob, ExpireKeys>;
 
 // A client's Idempotency-Key and what it was used for: the same key with another fingerprint is
 // refused.

@@ -27,6 +27,8 @@ inline constexpr FormatLevel people_level = 9;
 inline constexpr FormatLevel extended_schema_level = 9;
 inline constexpr FormatLevel stepwise_delete_level = 9;
 inline constexpr FormatLevel tree_level = 9;
+inline constexpr FormatLevel job_level = 9;
+inline constexpr FormatLevel key_ttl_level = 9;
 
 // Below this level, a cluster only replays its log and then upgrades itself. It serves no clients,
 // and a program that lacks this level is not accepted as a peer.

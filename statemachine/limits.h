@@ -80,6 +80,12 @@ struct Limits {
     std::uint64_t tagged_bytes = 256ULL << 20;
     std::uint64_t staged_bytes = 128ULL << 20;
     std::int64_t staged_ms = 120'000;
+    // From level 9 on (statemachine/jobs/). If all jobs together have too many records, the job
+    // with the most loses some.
+    std::size_t jobs = 4'096;
+    std::size_t runs = 262'144;
+    std::size_t runs_per_job = 1'000;
+    std::size_t expired_per_command = 256;  // From level 9 on: keys, by one ExpireKeys.
 };
 
 // Below level 9, a command that is marked with Entry::spares_room removes so many versions of keys.
@@ -91,6 +97,13 @@ inline constexpr std::size_t versions_shed_per_command = 64;
 inline constexpr std::size_t name_bytes_max = 400;  // Names of locks, and of keys below level 8.
 inline constexpr std::size_t key_name_bytes_max = 2'048;
 inline constexpr std::size_t rollback_exceptions_max = 100;
+inline constexpr std::size_t run_label_bytes_max = 128;
+inline constexpr std::uint64_t run_attempts_max = 16;
+inline constexpr std::uint64_t exit_code_max = 255;
+inline constexpr std::int64_t job_period_ms_min = 1'000;
+inline constexpr std::int64_t job_period_ms_max = 366LL * 24 * 3600 * 1000;
+inline constexpr std::int64_t key_ttl_ms_min = 1'000;
+inline constexpr std::int64_t key_ttl_ms_max = 366LL * 24 * 3600 * 1000;
 inline constexpr std::size_t tag_name_bytes_max = 63;
 inline constexpr std::size_t tagged_key_overhead_bytes = 256;  // Counts for Limits::tagged_bytes.
 inline constexpr std::size_t staged_parts_max = 256;           // Of one apply.

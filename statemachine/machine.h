@@ -28,6 +28,7 @@ namespace gavel::statemachine {
 
 struct AccessState;
 class ChangeLog;
+class Jobs;
 class PreparedRows;
 class Rights;
 class Tags;
@@ -180,6 +181,9 @@ public:
     DeduplicationUsage deduplication_use() const;
     // When a command can next remove idempotency keys from a large table, by the age clock.
     std::optional<TimeMs> next_key_expiry() const;
+    // When the TTL of a key next elapses, by the age clock, and how many keys have a TTL.
+    std::optional<TimeMs> next_ttl_end() const;
+    std::size_t expiring_key_count() const;
     std::size_t version_count() const;
     std::uint64_t version_bytes() const;
     // Estimates how many slots with Entry::spares_room free this many of version_bytes().
@@ -187,6 +191,7 @@ public:
     // By prefix.
     std::vector<Ptr<Schema>> schemas() const;
     const Tags& tags() const;
+    const Jobs& jobs() const;
     // That of everything first; then by prefix.
     std::vector<QuotaView> quotas() const;
     // The changes above `since`, oldest first, at most `limit`. Complete only when

@@ -34,6 +34,9 @@ struct LockGranted {
     TimeMs since{};
     bool fresh{};         // False: the session held it already.
     SessionId session{};  // That the acquire opened; 0: it named one.
+    // From level 9 on: the label and the number of the attempt, if the hold is a run.
+    std::string label{};
+    std::uint64_t attempt{};
     bool operator==(const LockGranted&) const = default;
 };
 // Not final: the session stands in the queue until a LockEvent grants it, LeaveQueue, or its end.
@@ -196,7 +199,8 @@ struct LimitReached {
         tags,
         tagged_bytes,
         staged_bytes,
-        staged_time
+        staged_time,
+        jobs
     };
     What what{};
     bool operator==(const LimitReached&) const = default;
@@ -417,6 +421,21 @@ struct TagRefused {
     bool operator==(const TagRefused&) const = default;
 };
 
+// No run was started, and the session does not wait for the lock any longer.
+struct RunRefused {
+    enum class Reason : std::uint8_t {
+        already_run,   // A run of the label has succeeded, or all its attempts have been started.
+        label_too_old  // The label may be one whose records have been discarded.
+    };
+    Reason reason{};
+    // These four describe the label's latest run. Of label_too_old, only the label is set.
+    RunState state{};
+    Token token{};
+    std::uint64_t exit_code{};
+    std::string label{};
+    bool operator==(const RunRefused&) const = default;
+};
+
 using Outcome =
     std::variant<Done, SessionOpened, SessionEnded, SessionNotFound, LockGranted, LockQueued,
                  LockHeld, LockReleased, LeftQueue, NotHolder, KeyPut, KeyDeleted, KeyNotFound,
@@ -425,7 +444,7 @@ using Outcome =
                  StaleToken, PrefixDeleted, TooMuch, RolledBack, RollBackRefused, QuotaExceeded,
                  StorageFull, RuleNotFound, SchemaChanged, SessionEnding, Denied, AccessChanged,
                  AccessRefused, PastErased, ConsulTransacted, IdempotencyKeyExpired, PartlyDeleted,
-                 TreeApplied, TagSet, TagRefused>;
+                 TreeApplied, TagSet, TagRefused, RunRefused>;
 
 // Every outcome has its place in one of these five lists; is_passing() does not compile otherwise.
 template <class T>
@@ -438,7 +457,7 @@ template <class T>
 concept KeptRefusal =
     OneOf<T, SessionNotFound, LockHeld, NotHolder, KeyNotFound, PreconditionFailed,
           IdempotencyKeyReused, RequestTooOld, EpochMismatch, MembersRefused, Deadlock, LockRefused,
-          StaleToken, RuleNotFound, AccessRefused, IdempotencyKeyExpired, TagRefused>;
+          StaleToken, RuleNotFound, AccessRefused, IdempotencyKeyExpired, TagRefused, RunRefused>;
 // There was no room, or it was too much at once: the same command may go well another time.
 template <class T>
 concept LackOfRoom = OneOf<T, LimitReached, TooMuch, RollBackRefused, QuotaExceeded, StorageFull>;

@@ -96,6 +96,37 @@ struct Waiter {
     bool operator==(const Waiter&) const = default;
 };
 
+// What is remembered of a lock that has been acquired for runs; from level 9 on, like JobRun.
+struct Job {
+    std::string lock{};
+    // These three are the RunTerms of the latest run.
+    DurationMs every{};
+    DurationMs offset{};
+    std::uint64_t attempts{};
+    TimeMs created_at{};
+    TimeMs succeeded_at{};     // The latest successful run ended then; 0 if there was none.
+    std::uint64_t failures{};  // So many runs have failed or were interrupted since then.
+    std::string forgotten{};   // This is the highest label whose records have been discarded.
+    IdentityId owner{};        // The job counts against this identity.
+    bool operator==(const Job&) const = default;
+};
+
+// One grant of a job's lock.
+struct JobRun {
+    std::string lock{};
+    Token token{};
+    std::string label{};
+    std::uint64_t attempt{};  // The first run of a label has the number 1.
+    SessionId session{};
+    std::string host{};      // This is the name of the session.
+    std::string identity{};  // As in KeyValue.
+    TimeMs started_at{};
+    TimeMs ended_at{};  // This is 0 while it is running.
+    RunState state{};
+    std::uint64_t exit_code{};  // This is 0 unless it has failed.
+    bool operator==(const JobRun&) const = default;
+};
+
 // There may be millions, so its texts are Bytes: most are empty, or the same in many keys.
 struct KeyValue {
     std::string key{};
@@ -113,6 +144,9 @@ struct KeyValue {
     Revision schema{};  // That it was found to fit; 0: none governed the key.
     Bytes identity{};   // That made the change; empty: anonymous, or the cluster.
     KeyMarks marks{};
+    // From level 9 on: the TTL of the put, and its end by the age clock. Both are 0 without a TTL.
+    DurationMs ttl{};
+    TimeMs expires_at{};
 
     // The session whose end deletes or releases the key; 0: none.
     SessionId tied_to() const { return session != 0 ? session : marks.holder; }
@@ -136,6 +170,7 @@ struct KeyDeletion {
     std::string author{};
     std::string reason{};
     std::string identity{};  // As in KeyValue.
+    bool is_expiry{};        // As in KeyDeletedEvent.
     bool operator==(const KeyDeletion&) const = default;
 };
 
@@ -158,6 +193,7 @@ struct KeyPutEvent {
 struct KeyDeletedEvent {
     std::string key{};
     std::uint64_t version{};
+    bool is_expiry{};  // From level 9 on: the key's own TTL has elapsed.
 };
 struct LockEvent {
     // The last one is an operator's, of a delay that nobody held the lock beside; session and token
@@ -428,7 +464,9 @@ enum class Table : std::uint8_t {
     segments = 16,
     tags = 17,
     tagged = 18,
-    staged = 19
+    staged = 19,
+    jobs = 20,
+    runs = 21
 };
 
 // Names a row. Keys have at most row_key_bytes_max bytes, and are ordered bytewise:
@@ -437,6 +475,8 @@ enum class Table : std::uint8_t {
 //   tags, staged        8 bytes, big-endian id
 //   tagged              8 bytes, big-endian id of the tag, and the key's name
 //   locks, keys, delays the name
+//   jobs                the lock's name
+//   runs                8 bytes, big-endian token, and the lock's name
 //   waiters             8 bytes, big-endian place, and the lock's name
 //   requests            2 bytes member, 8 bytes number modulo the window, big-endian
 //   versions            the key's name, and 8 bytes, big-endian revision
@@ -456,12 +496,12 @@ struct RowKey {
 };
 
 // monostate: the row is gone.
-using RowValue =
-    std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>, Ptr<Change>,
-                 Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>, Ptr<PastVersion>,
-                 Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>, Ptr<Policy>, Ptr<Identity>,
-                 Ptr<AccessToken>, Ptr<KeyDelay>, Ptr<WriteRecord>, Ptr<HistoryGap>, Ptr<Issuer>,
-                 Ptr<LogSegment>, Ptr<Tag>, Ptr<TaggedValue>, Ptr<StagedPart>>;
+using RowValue = std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>,
+                              Ptr<Change>, Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>,
+                              Ptr<PastVersion>, Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>,
+                              Ptr<Policy>, Ptr<Identity>, Ptr<AccessToken>, Ptr<KeyDelay>,
+                              Ptr<WriteRecord>, Ptr<HistoryGap>, Ptr<Issuer>, Ptr<LogSegment>,
+                              Ptr<Tag>, Ptr<TaggedValue>, Ptr<StagedPart>, Ptr<Job>, Ptr<JobRun>>;
 
 struct Row {
     Row() = default;

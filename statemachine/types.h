@@ -56,10 +56,24 @@ struct RequestId {
 // How a session has a lock: alone, or together with others that share it.
 enum class LockMode : std::uint8_t { exclusive, shared };
 
+// Makes a grant the start of a run, of which a label gets only so many; from level 9 on.
+struct RunTerms {
+    // In a command, this may be empty if `every` is set. The label is then that of the period.
+    std::string label{};
+    DurationMs every{};        // The job is expected once in this time; 0 if that is not known.
+    DurationMs offset{};       // Periods begin so long after the multiples of `every` since 1970.
+    std::uint64_t attempts{};  // This is at least 1.
+    bool operator==(const RunTerms&) const = default;
+};
+
+// A run is interrupted if its lock was released or lost without an exit code.
+enum class RunState : std::uint8_t { running, succeeded, failed, interrupted };
+
 // What a client attaches to its hold of a lock, for others to see. The state machine hands it on
 // whole, from the acquire to the waiter to the holder, so a new field here needs no change there.
 struct LockDetails {
-    std::string metadata{};  // JSON text, opaque here.
+    std::string metadata{};         // JSON text, opaque here.
+    std::optional<RunTerms> run{};  // Only an exclusive hold of a single lock can be a run.
 
     bool operator==(const LockDetails&) const = default;
 };

@@ -52,6 +52,12 @@ struct Content {
     std::uint64_t operator()(const Ptr<Waiter>& waiter) const {
         return fixed + waiter->details.metadata.size() + waiter->caller.bytes();
     }
+    std::uint64_t operator()(const Ptr<Job>& job) const {
+        return fixed + job->lock.size() + job->forgotten.size();
+    }
+    std::uint64_t operator()(const Ptr<JobRun>& run) const {
+        return fixed + run->lock.size() + run->label.size() + run->host.size();
+    }
     std::uint64_t operator()(const Ptr<Policy>& policy) const {
         std::uint64_t bytes = fixed;
         for (const Rule& rule : policy->rules) bytes += rule.name.size();

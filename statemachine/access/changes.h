@@ -92,8 +92,17 @@ struct RemoveOwnToken {
     bool operator==(const RemoveOwnToken&) const = default;
 };
 
-using AccessChange =
-    std::variant<EnableAccess, SetPolicy, RemovePolicy, SetIdentity, RemoveIdentity, AddToken,
-                 RemoveToken, SetIssuer, RemoveIssuer, SignIn, RotateToken, RemoveOwnToken>;
+// From level 9 on: a JWT that the receiving member has verified matches no rule and no grant. If
+// its subject is a person, that person loses all policies and tokens.
+struct WithdrawPerson {
+    SignInOrigin origin{};
+    Revision issuer_revision{};  // As in SignIn.
+    TimeMs issued_at{};          // As in SignIn.
+    bool operator==(const WithdrawPerson&) const = default;
+};
+
+using AccessChange = std::variant<EnableAccess, SetPolicy, RemovePolicy, SetIdentity,
+                                  RemoveIdentity, AddToken, RemoveToken, SetIssuer, RemoveIssuer,
+                                  SignIn, RotateToken, RemoveOwnToken, WithdrawPerson>;
 
 }  // namespace gavel::statemachine

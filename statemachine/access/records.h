@@ -87,7 +87,7 @@ struct Person {
     std::string issuer{};   // This is Issuer::name.
     std::string subject{};  // Only JWTs with this "sub" claim sign in as the identity.
     std::vector<std::uint64_t> grants{};  // These are positions in Issuer::grants.
-    TimeMs issued_at{};   // This is the "iat" claim of the JWT that last changed the policies.
+    TimeMs issued_at{};   // This is the "iat" claim of the newest JWT that was accepted.
     TimeMs expires_at{};  // This is a time of the age clock, or 0 while the person has a token.
     bool operator==(const Person&) const = default;
 };

@@ -17,6 +17,8 @@ constexpr std::uint64_t boxed_outcome_bytes = 80;
 
 // Counts the texts and lists of the outcomes that are recorded.
 struct VariableBytes {
+    std::uint64_t operator()(const LockGranted& granted) const { return granted.label.size(); }
+    std::uint64_t operator()(const RunRefused& refused) const { return refused.label.size(); }
     std::uint64_t operator()(const LockHeld& held) const { return held.lock.size(); }
     std::uint64_t operator()(const LockRefused& refused) const { return refused.lock.size(); }
     std::uint64_t operator()(const RollBackRefused& refused) const { return refused.key.size(); }
@@ -63,9 +65,12 @@ PackedOutcome::PackedOutcome(const Outcome& outcome)
           [&outcome]<class Kind>(const Kind& alternative) -> Packed {
               if constexpr (boost::mp11::mp_contains<Packed, Kind>::value) {
                   return alternative;
-              } else {
-                  return std::make_unique<const Outcome>(outcome);
+              } else if constexpr (std::is_same_v<Kind, LockGranted>) {
+                  const auto& [token, since, fresh, session, label, attempt] = alternative;
+                  if (label.empty() && attempt == 0)
+                      return PlainGrant{token, since, fresh, session};
               }
+              return std::make_unique<const Outcome>(outcome);
           },
           outcome)) {}
 
@@ -74,6 +79,9 @@ Outcome PackedOutcome::unpack() const {
         []<class Kind>(const Kind& alternative) -> Outcome {
             if constexpr (std::is_same_v<Kind, Boxed>) {
                 return *alternative;
+            } else if constexpr (std::is_same_v<Kind, PlainGrant>) {
+                const auto& [token, since, fresh, session] = alternative;
+                return LockGranted{token, since, fresh, session};
             } else {
                 return alternative;
             }

@@ -32,7 +32,13 @@ public:
 
 private:
     using Boxed = std::unique_ptr<const Outcome>;
-    using Packed = std::variant<Done, SessionOpened, SessionEnded, SessionNotFound, LockGranted,
+    struct PlainGrant {  // A LockGranted that is not a run.
+        Token token{};
+        TimeMs since{};
+        bool fresh{};
+        SessionId session{};
+    };
+    using Packed = std::variant<Done, SessionOpened, SessionEnded, SessionNotFound, PlainGrant,
                                 LockQueued, LockReleased, LeftQueue, NotHolder, KeyPut, KeyDeleted,
                                 KeyNotFound, PreconditionFailed, StaleToken, PrefixDeleted, Boxed>;
 

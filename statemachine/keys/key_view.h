@@ -25,11 +25,13 @@ struct KeyView {
     Revision schema{};
     std::string_view identity{};
     KeyMarks marks{};
+    DurationMs ttl{};
+    TimeMs expires_at{};
     bool operator==(const KeyView&) const = default;
 };
 
 inline KeyView key_view_of(const KeyValue& value) {
-    static_assert(fields_of<KeyValue> == 14 && fields_of<KeyView> == 14);
+    static_assert(fields_of<KeyValue> == 16 && fields_of<KeyView> == 16);
     return {.key = value.key,
             .value = value.value,
             .content_type = value.content_type,
@@ -43,7 +45,9 @@ inline KeyView key_view_of(const KeyValue& value) {
             .deleted_before = value.deleted_before,
             .schema = value.schema,
             .identity = value.identity,
-            .marks = value.marks};
+            .marks = value.marks,
+            .ttl = value.ttl,
+            .expires_at = value.expires_at};
 }
 
 }  // namespace gavel::statemachine

@@ -19,8 +19,8 @@ namespace gavel::statemachine {
 
 namespace {
 
-constexpr auto table_max = static_cast<std::size_t>(Table::staged);
-static_assert(is_last_enumerator<Table::staged>);
+constexpr auto table_max = static_cast<std::size_t>(Table::runs);
+static_assert(is_last_enumerator<Table::runs>);
 
 // The most significant byte first: bytewise order is numeric order.
 template <std::size_t width>
@@ -151,6 +151,12 @@ RowKey tagged_row(Revision tag, std::string_view key) {
 }
 
 RowKey staged_row(Revision id) { return {Table::staged, big_endian<8>(id)}; }
+
+RowKey job_row(std::string_view lock) { return {Table::jobs, std::string(lock)}; }
+
+RowKey run_row(const JobRun& run) {
+    return {Table::runs, big_endian<8>(run.token).append(run.lock)};
+}
 
 RowKey switch_row() { return {Table::access, "s"}; }
 
