@@ -2,8 +2,9 @@
 
 A driver reads orders from its standard input and writes events, one JSON object per line. An event has the
 `id` of the order that caused it. Orders with different ids run concurrently. Times are in seconds, and values
-are in base64. An `entry` is {key, value, content_type, revision}. A point is a revision, a text, or {ms}
-since 1970. A `tag` is {name, prefix, revision, keys, author, reason, ms}.
+are in base64. An `entry` is {key, value, content_type, revision, ttl?}. A `change` is {key, value?, ttl?,
+expired?}, with `expired` only if it is true. A point is a revision, a text, or {ms} since 1970. A `tag` is
+{name, prefix, revision, keys, author, reason, ms}.
 
 An `error` is "lost", "timeout", "cancelled", "conflict", "unavailable", "own", or else the error's code. It
 comes with `message`, and with `code`, which is the library's own. A driver whose client cannot be constructed
@@ -20,6 +21,9 @@ hold: names, ttl?, timeout?, shared?, limit?,           held: token, session. lo
   Otherwise it stays open for these, even after a loss:
   check, confirm, guarded (puts the key `guarded`)      done: error?
   leave, fail (with an error of its own)                ended
+hold, also with once? (a label), every?, offset?,       held: also label, attempt. ended: error?, or else
+  attempts?                                               skipped (true) if the block did not run
+  With `once`, even an empty one, or `every`, the driver calls run-once. `leave` succeeds, and `fail` fails.
 cancel: the hold, watch, cache, registration or         ended: error "cancelled", but none for a cache or a
   observer of that id                                     registration
 session: ttl, name?. A hold names it by this id         done: session. Later: lost
@@ -38,10 +42,11 @@ register: key, value, ttl                               registered: registered, 
 update: registration (its id), value                    done: error?
 registered: registration                                done: registered
 get: key, at?                                           done: entry?
-put: key, value, content_type?, if_revision?, session?  done: revision or error
+put: key, value, content_type?, if_revision?,           done: revision or error
+  session?, ttl?
 delete: key, if_revision?, recursive?                   done: existed or error
-swap: key, old, new. A transaction: if the value is     done: succeeded, entry (of a get in either branch,
-  old, put new                                            after the put)
+swap: key, old, new, ttl?. A transaction: if the value  done: succeeded, entry (of a get in either branch,
+  is old, put new                                         after the put)
   put, delete and swap also take author? and reason?
 entries: prefix, at?                                    done: entries
 apply: prefix, values {name: value}, prune?, dry_run?,  done: revision, previous_revision, changes {key:
@@ -53,9 +58,9 @@ tags: prefix                                            done: tags
 delete_tag: name, prefix                                done: existed
 history: key, limit?                                    done: changes [{revision, value?, author, reason}]
 watch: prefix, since?                                   reset: reason. revision: number, position?, changes
-                                                          [{key, value?}]. contact: connected
+                                                          [change]. contact: connected
 cache: prefix, file?, timeout?, quiet?                  opened: state, revision. state: state. change (unless
-                                                          quiet): revision, changes [{key, value?}].
+                                                          quiet): revision, changes [change].
                                                           ended: error?, also if it failed to open
 read: cache (its id), digest?                           done: at, state, error_code?, revision, and entries
   The driver reads the time (seconds since 1970),         (sorted), or with digest: count and digest, the hex
