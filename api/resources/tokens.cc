@@ -142,8 +142,8 @@ void reject_jwt(const CallPtr& call, std::string detail) {
 }
 
 // Takes one sign-in through its steps, in the order of the methods below. It writes to the log only
-// if the JWT is valid, has no recent token, and is within the limits. It is owned by the callback
-// of the step that is in progress, and used only on the call's HTTP thread.
+// if the JWT is valid, and either gets a new token or ends a person's access. It is owned by the
+// callback of the step that is in progress, and used only on the call's HTTP thread.
 class SignInExchange : public std::enable_shared_from_this<SignInExchange> {
 public:
     SignInExchange(CallPtr call, signin::Jwt jwt) : call_(std::move(call)), jwt_(std::move(jwt)) {}
@@ -189,7 +189,10 @@ private:
         const statemachine::AccessState& access_state = *state.tokens.access_state;
         if (!access_state.is_on())
             return respond(call_, problem_of(statemachine::AccessRefused{Reason::off}));
-        auto verified = signin::verify_jwt(jwt_, access_state, call_->services.gateway.time());
+        const statemachine::TimeMs now = call_->services.gateway.time();
+        if (auto withdrawal = signin::withdrawal_by(jwt_, access_state, now))
+            return withdraw(*std::move(withdrawal));
+        auto verified = signin::verify_jwt(jwt_, access_state, now);
         if (!verified) {
             if (verified.error() <= signin::JwtFault::wrong_issuer && awaits_keys(access_state)) {
                 return respond(call_, {ProblemCode::overloaded,
@@ -215,6 +218,19 @@ private:
             return submit(std::chrono::milliseconds(
                 access_state.issuers.at(change_.origin.issuer)->token_ttl));
         grant(changed->token, state.tokens.time_left(*access_state.token(changed->token)));
+    }
+
+    // Afterwards the sign-in starts again, because another issuer may accept the JWT.
+    void withdraw(statemachine::WithdrawPerson withdrawal) {
+        if (++attempts_ > attempts_max)
+            return reject_jwt(call_, describe(signin::JwtFault::no_rule));
+        submit_follow_up(
+            call_, statemachine::ChangeAccess{std::move(withdrawal)},
+            [self = shared_from_this()](const CallPtr& call, const core::SubmitResult& result) {
+                if (const auto* failure = std::get_if<core::Failure>(&result))
+                    return respond(call, to_problem(*failure, true));
+                self->read_state();
+            });
     }
 
     // The platform may have begun to sign with a new key. Clients repeat the request meanwhile.

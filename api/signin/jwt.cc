@@ -10,6 +10,7 @@
 #include "api/signin/issuer.h"
 #include "api/signin/key_set.h"
 #include "base/base64.h"
+#include "statemachine/access/people.h"
 #include "statemachine/limits.h"
 #include "tls/jws.h"
 #include "tls/token.h"
@@ -82,7 +83,18 @@ std::optional<JwtFault> check_jwt_times(const JsonFields& claims, statemachine::
     return std::nullopt;
 }
 
-// The issuer must have signed the JWT.
+// check_jwt_times() must have ensured that "iat" is a date, and not far in the future.
+statemachine::TimeMs issue_time(const JsonFields& claims) {
+    const JsonField* issued = find_field(claims, "iat");
+    if (issued == nullptr) return 0;
+    return static_cast<statemachine::TimeMs>(std::max(date_in_ms(*issued).value_or(0), 0.0));
+}
+
+statemachine::SignInOrigin origin_of(const Jwt& jwt, const statemachine::Issuer& issuer) {
+    return {.issuer = issuer.name, .subject = jwt.subject, .jwt_digest = tls::digest_jwt(jwt.text)};
+}
+
+// The result counts only if the issuer has signed the JWT.
 Result<statemachine::SignIn, JwtFault> check_jwt_claims(const Jwt& jwt, const JsonFields& claims,
                                                         const statemachine::Issuer& issuer,
                                                         statemachine::TimeMs now) {
@@ -91,9 +103,7 @@ Result<statemachine::SignIn, JwtFault> check_jwt_claims(const Jwt& jwt, const Js
     const JsonField* subject = find_field(claims, "sub");
     if (subject != nullptr && !is_plain_text(*subject, statemachine::subject_bytes_max))
         return JwtFault::invalid_subject;
-    statemachine::SignIn change{.origin = {.issuer = issuer.name,
-                                           .subject = jwt.subject,
-                                           .jwt_digest = tls::digest_jwt(jwt.text)},
+    statemachine::SignIn change{.origin = origin_of(jwt, issuer),
                                 .issuer_revision = issuer.revision};
     for (const statemachine::ClaimRule& rule : issuer.rules) {
         auto identity = apply_claim_rule(rule, claims);
@@ -110,10 +120,7 @@ Result<statemachine::SignIn, JwtFault> check_jwt_claims(const Jwt& jwt, const Js
     auto name = name_from_claims(issuer, claims);
     if (!name || jwt.subject.empty()) return JwtFault::no_name;
     change.identity = *std::move(name);
-    // check_jwt_times() has ensured that this is a date, and not far in the future.
-    if (const JsonField* issued = find_field(claims, "iat"))
-        change.issued_at =
-            static_cast<statemachine::TimeMs>(std::max(date_in_ms(*issued).value_or(0), 0.0));
+    change.issued_at = issue_time(claims);
     return change;
 }
 
@@ -206,6 +213,25 @@ Result<statemachine::SignIn, JwtFault> verify_jwt(const Jwt& jwt,
             return JwtFault::wrong_issuer;
     }
     return furthest;
+}
+
+std::optional<statemachine::WithdrawPerson> withdrawal_by(
+    const Jwt& jwt, const statemachine::AccessState& access_state, statemachine::TimeMs now) {
+    if (access_state.people == 0) return std::nullopt;
+    const auto claims = parse_json_object(jwt.claims);
+    if (!claims) return std::nullopt;
+    SignatureVerifier verifier(jwt);
+    for (const auto& [name, issuer] : access_state.issuers) {
+        if (issuer->issuer != jwt.issuer || issuer->grants.empty()) continue;
+        const auto checked = check_jwt_claims(jwt, *claims, *issuer, now);
+        if (checked || checked.error() != JwtFault::no_rule || !verifier.is_signed_by(*issuer))
+            continue;
+        statemachine::WithdrawPerson change{.origin = origin_of(jwt, *issuer),
+                                            .issuer_revision = issuer->revision,
+                                            .issued_at = issue_time(*claims)};
+        if (!people_withdrawn_by(access_state, change).empty()) return change;
+    }
+    return std::nullopt;
 }
 
 }  // namespace gavel::api::signin

@@ -57,4 +57,9 @@ Result<statemachine::SignIn, JwtFault> verify_jwt(const Jwt& jwt,
                                                   const statemachine::AccessState& access_state,
                                                   statemachine::TimeMs now);
 
+// Returns a change that takes a person's access away, if the JWT is valid but shows that its
+// subject has left the last group with a grant.
+std::optional<statemachine::WithdrawPerson> withdrawal_by(
+    const Jwt& jwt, const statemachine::AccessState& access_state, statemachine::TimeMs now);
+
 }  // namespace gavel::api::signin

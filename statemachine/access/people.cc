@@ -75,6 +75,38 @@ void admit_person(AccessDraft& draft, const Step& step, const Limits& limits, Id
     store_person(draft, step, std::move(identity));
 }
 
+std::vector<Ptr<Identity>> people_withdrawn_by(const AccessState& state,
+                                               const WithdrawPerson& change) {
+    std::vector<Ptr<Identity>> people;
+    for (const auto& [name, identity] : state.identities) {
+        const auto& person = identity->person;
+        if (!person || person->issuer != change.origin.issuer ||
+            person->subject != change.origin.subject) {
+            continue;
+        }
+        if (change.issued_at > person->issued_at ||
+            (change.issued_at == person->issued_at && !person->grants.empty())) {
+            people.push_back(identity);
+        }
+    }
+    return people;
+}
+
+Outcome withdraw_person(AccessDraft& draft, const Step& step, const WithdrawPerson& change) {
+    const auto issuer = draft->issuers.find(change.origin.issuer);
+    if (issuer == draft->issuers.end() || issuer->second->revision != change.issuer_revision)
+        return AccessRefused{AccessRefused::Reason::issuer_changed, change.origin.issuer};
+    for (const auto& stored : people_withdrawn_by(*draft, change)) {
+        for (const auto& token : draft->tokens_of(stored->id)) draft.erase_token(token->id);
+        Identity identity = *stored;
+        identity.policies.clear();
+        identity.person->grants.clear();
+        identity.person->issued_at = change.issued_at;
+        store_person(draft, step, std::move(identity));
+    }
+    return AccessChanged{};
+}
+
 void withdraw_grants(AccessDraft& draft, const Step& step, const Issuer& before,
                      const Issuer* after) {
     // Under another URL or claim, the same name may stand for someone else.
@@ -92,6 +124,7 @@ void withdraw_grants(AccessDraft& draft, const Step& step, const Issuer& before,
     const auto identities = draft->identities;
     for (const auto& [name, stored] : identities) {
         if (!stored->person || stored->person->issuer != before.name) continue;
+        if (keeps_people && stored->person->grants.empty()) continue;  // See withdraw_person().
         std::set<std::uint64_t> kept;
         for (const std::uint64_t at : stored->person->grants) {
             if (const auto& position = new_positions[at]) kept.insert(*position);

@@ -16,6 +16,12 @@ std::variant<Ptr<Rights>, Outcome> plan_person(const AccessState& state, const L
 // Stores what plan_person() has returned. In a full table, it replaces the longest idle person.
 void admit_person(AccessDraft& draft, const Step& step, const Limits& limits, Identity identity);
 
+// Returns the people whom the change would affect. A subject is several people if its name changed.
+std::vector<Ptr<Identity>> people_withdrawn_by(const AccessState& state,
+                                               const WithdrawPerson& change);
+// The identity stays without policies, so that its "iat" keeps older JWTs out.
+Outcome withdraw_person(AccessDraft& draft, const Step& step, const WithdrawPerson& change);
+
 // Takes from the issuer's people what `after` no longer grants them, and removes those who are left
 // with nothing. `after` is null if the issuer is removed.
 void withdraw_grants(AccessDraft& draft, const Step& step, const Issuer& before,

@@ -169,6 +169,9 @@ struct AccessChangeVisitor {
 
     Outcome operator()(const AddToken& add) const { return add_token(draft, step, limits, add); }
     Outcome operator()(const SignIn& change) const { return sign_in(draft, step, limits, change); }
+    Outcome operator()(const WithdrawPerson& change) const {
+        return withdraw_person(draft, step, change);
+    }
     Outcome operator()(const RotateToken& change) const {
         return rotate_token(draft, step, change);
     }

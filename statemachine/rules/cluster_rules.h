@@ -77,6 +77,7 @@ struct Rules<ChangeAccess> : UsesNoSession, AcquiresNoLock {
     static void permissions(const PermissionSink& need, const ChangeAccess& command) {
         // The JWT or the caller's own credential is the authority for these.
         if (std::holds_alternative<SignIn>(command.change) ||
+            std::holds_alternative<WithdrawPerson>(command.change) ||
             std::holds_alternative<RotateToken>(command.change) ||
             std::holds_alternative<RemoveOwnToken>(command.change)) {
             return;
@@ -97,6 +98,7 @@ struct Rules<ChangeAccess> : UsesNoSession, AcquiresNoLock {
         if (const auto* sign_in = std::get_if<SignIn>(&command.change))
             return sign_in->grants.empty() ? 0 : token_change_cost(basis);
         if (std::holds_alternative<RotateToken>(command.change) ||
+            std::holds_alternative<WithdrawPerson>(command.change) ||
             std::holds_alternative<RemoveOwnToken>(command.change)) {
             return token_change_cost(basis);
         }

@@ -134,10 +134,19 @@ def test_a_newer_jwt_takes_a_group_from_the_older_tokens(company: Company) -> No
     assert company.exchange('ann', 'payments', 'search', iat=1000).status == 401
 
 
-def test_a_jwt_without_any_grant_removes_nothing(company: Company) -> None:
-    old = company.sign_in('ann', 'payments', iat=1000)
+def test_a_jwt_without_any_grant_ends_the_access_of_its_subject(company: Company) -> None:
+    ann, bob = (company.sign_in(name, 'payments', iat=1000) for name in ('ann', 'bob'))
+    forged = JwtIssuer(company.cluster.folder, company.provider.issuer).mint({'sub': 'id of ann'})
+    assert company.cluster.anonymous.ask('POST', 'access/sign-in', {'jwt': forged}).status == 401
+    for claims in {'iat': 500}, {'iat': 2000, 'aud': 'other'}, {'iat': 2000, 'exp': 3000}:
+        assert company.exchange('ann', **claims).status == 401
+    assert ann.ask('PUT', 'config/pay/a', 1).ok
+
     assert company.exchange('ann', iat=2000).status == 401
-    assert old.ask('PUT', 'config/pay/a', 1).ok
+
+    assert [each.ask('GET', 'config/pay/a').status for each in (ann, bob)] == [401, 200]
+    assert company.exchange('ann', 'payments', iat=1000).status == 401
+    assert company.sign_in('ann', 'payments', iat=3000).ask('GET', 'config/pay/a').ok
 
 
 def test_a_removed_grant_ends_what_needed_it(cluster: AccessCluster, company: Company) -> None:

@@ -107,6 +107,27 @@ TEST_F(People, ShareOneTokenForAJwtUntilItsGrantsChange) {
     EXPECT_THAT(identity("sso:ann").policies, ElementsAre("a", "b"));
 }
 
+TEST_F(People, LoseTheirTokensAndSessionsToANewerJwtWithoutGrants) {
+    const Caller ann = sign_in("ann", {0}, 20);
+    const SessionId session = hold(ann, "a");
+    const auto withdraw = [this](TimeMs issued_at) {
+        const SignIn jwt = request("ann", {});
+        as({}, ChangeAccess{WithdrawPerson{jwt.origin, jwt.issuer_revision, issued_at}});
+    };
+    withdraw(10);
+    EXPECT_TRUE(is_valid(ann));
+
+    withdraw(30);
+    issuer.grants.pop_back();
+    change(SetIssuer{issuer});
+    driver.restart();
+
+    EXPECT_FALSE(is_valid(ann));
+    EXPECT_TRUE(is_dismissed(session));
+    EXPECT_EQ(submit(request("ann", {0}, 20)), refused(Reason::outdated_jwt, "sso:ann"));
+    EXPECT_TRUE(is_valid(sign_in("ann", {0}, 40)));
+}
+
 TEST_F(People, CannotTakeTheNameOfAnIdentityOrOfAnotherSubject) {
     sign_in("ann", {0});
     for (const char* name : {"app", "sso:ann"}) {
