@@ -81,6 +81,8 @@ public:
     // Answers; exactly once. Does nothing when the client has gone.
     virtual void respond(Response response) = 0;
     virtual bool is_gone() const = 0;
+    // Behind a trusted proxy, this is the address that the proxy reports.
+    virtual std::string client_address() const = 0;
 
     // Instead of respond(): a stream that goes on until end_stream() or until the client goes.
     struct StreamEvents {

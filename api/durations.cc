@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::chrono::hours duration_max{1'000};
+constexpr std::chrono::hours duration_max{10'000};
 
 }  // namespace
 

@@ -11,7 +11,7 @@
 namespace gavel::api {
 
 // "250ms", "1.5s", "1m30s": numbers with at most three decimals, each with its unit. None: not a
-// duration, finer than a millisecond, or more than 1000 hours.
+// duration, finer than a millisecond, or more than 10000 hours.
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text);
 using gavel::format_duration;
 

@@ -11,7 +11,9 @@
 #include "api/access/limits.h"
 #include "api/process_stats.h"
 #include "api/resources/resources.h"
+#include "api/resources/runs.h"
 #include "api/router.h"
+#include "statemachine/jobs/jobs.h"
 
 namespace gavel::api {
 namespace {
@@ -334,6 +336,60 @@ std::vector<IdentityAccount> limited_accounts(const statemachine::Machine& state
     return accounts;
 }
 
+// Holds what the metrics need from the replicated state.
+struct StateSample {
+    std::vector<IdentityAccount> accounts{};
+    std::vector<JobView> jobs{};  // Limits::jobs bounds their number.
+    std::size_t job_count{};      // This includes the jobs that the caller may not read.
+    std::size_t expiring_keys{};
+};
+
+// This runs on the core thread.
+StateSample sample_state(const statemachine::Machine& state, const Call& call) {
+    return {.accounts = limited_accounts(state),
+            .jobs = readable_jobs(state, call, "", "", state.jobs().size()),
+            .job_count = state.jobs().size(),
+            .expiring_keys = state.expiring_key_count()};
+}
+
+void write_jobs(Samples& samples, const StateSample& state) {
+    samples.one("gavel_jobs",
+                "Number of locks that have records of runs. The gavel_job_* metrics cover only "
+                "those that the caller may read.",
+                state.job_count);
+    std::vector<std::string> labels;
+    labels.reserve(state.jobs.size());
+    // A name has no control characters, so JSON escapes it as Prometheus does.
+    for (const JobView& view : state.jobs)
+        labels.push_back("lock=" + JsonWriter().text(view.job->lock).take());
+    const auto gauge = [&](std::string_view name, std::string_view help, auto value_of) {
+        samples.head(name, "gauge", help);
+        for (std::size_t i = 0; i < labels.size(); ++i)
+            samples.sample(name, labels[i], std::to_string(value_of(state.jobs[i])));
+    };
+    gauge("gavel_job_last_success_timestamp_seconds",
+          "Time at which a run of the job last succeeded, in seconds since the Unix epoch, or 0 if "
+          "none has.",
+          [](const JobView& view) { return view.job->succeeded_at / 1'000; });
+    gauge("gavel_job_period_seconds",
+          "Period in which the job is expected to run once, in seconds, or 0 if it has none.",
+          [](const JobView& view) { return view.job->every / 1'000; });
+    gauge("gavel_job_overdue",
+          "1 if the job has a period and has not succeeded for 1.5 periods by the cluster's clock, "
+          "otherwise 0.",
+          [](const JobView& view) { return view.is_overdue() ? 1 : 0; });
+    gauge("gavel_job_consecutive_failures",
+          "Number of runs of the job that have failed or were interrupted since its last success.",
+          [](const JobView& view) { return view.job->failures; });
+    gauge("gavel_job_running_seconds",
+          "Time since the start of the job's current run, in seconds, or 0 if it is not running.",
+          [](const JobView& view) -> std::int64_t {
+              if (view.runs.empty() || view.runs[0]->state != statemachine::RunState::running)
+                  return 0;
+              return std::max<std::int64_t>(view.now - view.runs[0]->started_at, 0) / 1'000;
+          });
+}
+
 void write_identities(Samples& samples, const Call& call,
                       const std::vector<IdentityAccount>& accounts) {
     if (!call.auth.is_enforced) return;
@@ -388,25 +444,27 @@ void write_tls(Samples& samples, const Call& call) {
         samples.sample(due, "option=\"" + ending.option + '"', ending.is_expiring ? "1" : "0");
 }
 
-void respond_with_metrics(const CallPtr& call, std::vector<IdentityAccount> accounts) {
-    with_status(
-        call, [accounts = std::move(accounts)](const Call& back, const core::Status& status) {
-            Samples samples;
-            samples.head(
-                "gavel_build_info", "gauge",
-                "Always 1. The version label holds the version of gaveld that this member runs.");
-            samples.sample("gavel_build_info", "version=\"" + status.version + '"', "1");
-            write_member(samples, status);
-            write_http(samples, back);
-            write_tls(samples, back);
-            write_access(samples, back);
-            write_identities(samples, back, accounts);
-            write_process(samples);
-            Response response;
-            response.add("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
-            response.body = samples.take();
-            return response;
-        });
+void respond_with_metrics(const CallPtr& call, StateSample state) {
+    with_status(call, [state = std::move(state)](const Call& back, const core::Status& status) {
+        Samples samples;
+        samples.head(
+            "gavel_build_info", "gauge",
+            "Always 1. The version label holds the version of gaveld that this member runs.");
+        samples.sample("gavel_build_info", "version=\"" + status.version + '"', "1");
+        write_member(samples, status);
+        samples.one("gavel_keys_with_ttl", "Number of keys that have a TTL of their own.",
+                    state.expiring_keys);
+        write_jobs(samples, state);
+        write_http(samples, back);
+        write_tls(samples, back);
+        write_access(samples, back);
+        write_identities(samples, back, state.accounts);
+        write_process(samples);
+        Response response;
+        response.add("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
+        response.body = samples.take();
+        return response;
+    });
 }
 
 }  // namespace
@@ -451,12 +509,12 @@ std::vector<Metrics::Counted> Metrics::answers() const {
 }
 
 void get_metrics(const CallPtr& call) {
-    if (!call->auth.is_enforced) return respond_with_metrics(call, {});
     // A member that cannot read its state still reports the other metrics.
     query(
-        call, {.stale = true, .timeout = call->services.options.request_timeout}, limited_accounts,
-        [](const CallPtr& back, const std::vector<IdentityAccount>& accounts, std::uint64_t) {
-            respond_with_metrics(back, accounts);
+        call, {.stale = true, .timeout = call->services.options.request_timeout},
+        [call](const statemachine::Machine& state) { return sample_state(state, *call); },
+        [](const CallPtr& back, const StateSample& state, std::uint64_t) {
+            respond_with_metrics(back, state);
         },
         [](const CallPtr& back, core::Failure) { respond_with_metrics(back, {}); });
 }

@@ -125,6 +125,11 @@ std::optional<Unfit> check_label(std::string_view label) {
     return check_line(label, statemachine::label_bytes_max);
 }
 
+std::optional<Unfit> check_run_label(std::string_view label) {
+    if (label.empty()) return Unfit{"must not be empty"};
+    return check_line(label, statemachine::run_label_bytes_max);
+}
+
 std::optional<Unfit> check_content_type(std::string_view type) {
     if (auto unfit = check_label(type)) return unfit;
     constexpr const char* otherwise = "must have the form TYPE/SUBTYPE";

@@ -40,6 +40,8 @@ Result<std::string, Unfit> decode_name(std::string_view encoded, NameCheck check
 // A text that people read, for session names and content types: UTF-8 of at most 256 bytes
 // without control characters.
 std::optional<Unfit> check_label(std::string_view label);
+// The label of a run is such a text of 1 to 128 bytes.
+std::optional<Unfit> check_run_label(std::string_view label);
 
 // The type of a value, such as text/plain: a label that is a type and a subtype, each a token (RFC
 // 9110, section 5.6.2), and maybe parameters, which are the client's own business.

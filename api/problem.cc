@@ -3,6 +3,7 @@
 #include "api/access/permission_names.h"
 #include "api/json/json.h"
 #include "api/numbers.h"
+#include "api/resources/runs.h"
 #include "base/exhaustive.h"
 #include "base/invariant.h"
 #include "core/membership/refusals.h"
@@ -97,6 +98,27 @@ Problem problem_for(const statemachine::LockRefused& outcome) {
                        ", but did not acquire all the requested locks together");
 }
 
+Problem problem_for(const statemachine::RunRefused& outcome) {
+    static_assert(fields_of<statemachine::RunRefused> == 5);
+    const std::string label = "the label '" + outcome.label + "'";
+    JsonWriter json;
+    json.text("label", outcome.label);
+    if (outcome.reason == statemachine::RunRefused::Reason::label_too_old) {
+        return {Code::label_too_old,
+                label +
+                    " may have run already, because it is not above the labels whose records were "
+                    "discarded; use labels that increase, such as dates",
+                members_of(json)};
+    }
+    json.number("token", outcome.token);
+    write_run_state(json, outcome.state, outcome.exit_code);
+    return {Code::already_run,
+            outcome.state == statemachine::RunState::succeeded
+                ? "a run of " + label + " has succeeded"
+                : "all attempts of " + label + " have been started",
+            members_of(json)};
+}
+
 Problem problem_for(const statemachine::NotHolder& outcome) {
     static_assert(fields_of<statemachine::NotHolder> == 2);
     if (outcome.sharing > 0) {
@@ -188,13 +210,15 @@ Problem problem_for(const statemachine::LimitReached& outcome) {
         {What::tagged_bytes, "tagged_bytes", "the total size of all tags"},
         {What::staged_bytes, "staged_bytes", "the total size of the applies in progress"},
         {What::staged_time, "staged_time", "the duration of one apply"},
+        {What::jobs, "jobs", "jobs"},
     });
     static_assert(is_last_enumerator<static_cast<What>(limits.size() - 1)>,
                   "every limit has its row");
     const Limit& limit = *std::ranges::find(limits, outcome.what, &Limit::what);
     const std::string subject(limit.subject);
     const bool is_storage = limit.what == What::keys || limit.what == What::key_bytes ||
-                            limit.what == What::tags || limit.what == What::tagged_bytes;
+                            limit.what == What::tags || limit.what == What::tagged_bytes ||
+                            limit.what == What::jobs;
     return {is_storage ? Code::storage_limit_reached : Code::limit_reached,
             limit.name.starts_with("identity_")
                 ? "the caller's identity has reached its limit on " + subject

@@ -48,6 +48,7 @@ struct ProblemCode {
     static constexpr Kind not_found{404, "not-found", "Resource not found"};
     static constexpr Kind session_not_found{404, "session-not-found", "Session not found"};
     static constexpr Kind key_not_found{404, "key-not-found", "Key not found"};
+    static constexpr Kind job_not_found{404, "job-not-found", "Job not found"};
     static constexpr Kind member_not_found{404, "member-not-found", "Member not found"};
     static constexpr Kind quota_not_found{404, "quota-not-found", "Quota not found"};
     static constexpr Kind schema_not_found{404, "schema-not-found", "Schema not found"};
@@ -67,6 +68,8 @@ struct ProblemCode {
                                           "Session is already waiting for the lock"};
     static constexpr Kind already_held{409, "already-held",
                                        "Session already holds some of the locks"};
+    static constexpr Kind already_run{409, "already-run", "Job has already run for this label"};
+    static constexpr Kind label_too_old{409, "label-too-old", "Label is older than the records"};
     static constexpr Kind not_holder{409, "not-holder", "Not the lock holder"};
     static constexpr Kind stale_token{409, "stale-token", "Stale fencing token"};
     static constexpr Kind key_not_ephemeral{409, "key-not-ephemeral", "Key is not ephemeral"};

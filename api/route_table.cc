@@ -28,10 +28,13 @@ constexpr std::string_view prefix_pages[] = {"consistency", "min_revision", "lim
                                              "prefix"};
 constexpr std::string_view trials[] = {"dry_run"};
 constexpr std::string_view acquire[] = {"wait", "ttl", "leave_after"};
-constexpr std::string_view release[] = {"session", "token",  "force",
-                                        "reason",  "author", "ask_first"};
+constexpr std::string_view release[] = {"session", "token",     "force",     "reason",
+                                        "author",  "ask_first", "exit_code", "started"};
 constexpr std::string_view session_end[] = {"force", "reason", "author", "ask_first"};
-constexpr std::string_view explain[] = {"consistency", "min_revision", "token", "session"};
+constexpr std::string_view explain[] = {"consistency",   "min_revision", "token", "session",
+                                        "from_position", "limit",        "match"};
+constexpr std::string_view session_pages[] = {"consistency", "min_revision", "limit", "cursor",
+                                              "match"};
 constexpr std::string_view key_read[] = {"consistency", "min_revision", "meta",
                                          "wait",        "revision",     "values"};
 constexpr std::string_view key_put[] = {"session"};
@@ -70,6 +73,8 @@ constexpr Method get = Method::get, put = Method::put, post = Method::post, remo
 using namespace route_rights;  // NOLINT(google-build-using-namespace)
 
 constexpr RouteRight reads_some_keys{Mode::needs, Extent::some, Realm::config, verb::read};
+constexpr RouteRight reads_lock{Mode::needs, Extent::name, Realm::locks, verb::read};
+constexpr RouteRight breaks_lock{Mode::needs, Extent::name, Realm::locks, verb::break_lock};
 
 constexpr Consumption writes_keys = consumes::write | consumes::keys;
 constexpr Consumption issues_token = consumes::write | consumes::tokens;
@@ -102,7 +107,8 @@ constexpr std::array rows{
     Route(post, "/v1/sessions/{id}/keepalive", keep_session_alive, releases, consumes::nothing),
     Route(post, "/v1/sessions", open_session, uses_sessions, consumes::write | consumes::sessions)
         .with_body(),
-    Route(get, "/v1/sessions", list_sessions, any_caller, consumes::nothing).with_parameters(pages),
+    Route(get, "/v1/sessions", list_sessions, any_caller, consumes::nothing)
+        .with_parameters(session_pages),
     Route(get, "/v1/sessions/{id}", get_session, any_caller, consumes::nothing)
         .with_parameters(reads),
     Route(remove, "/v1/sessions/{id}", end_session, releases, consumes::write)
@@ -111,6 +117,9 @@ constexpr std::array rows{
     Route(post, "/v1/sessions/{id}/end", end_session, releases, consumes::write),
     Route(get, "/v1/locks", list_locks, any_caller, consumes::nothing).with_parameters(locks_list),
     Route(post, "/v1/locks", acquire_locks, any_caller, takes_locks).with_body(),
+    Route(get, "/v1/runs", list_jobs, any_caller, consumes::nothing).with_parameters(prefix_pages),
+    Route(get, "/v1/runs/{name*}", get_job, reads_lock, consumes::nothing).with_parameters(pages),
+    Route(remove, "/v1/runs/{name*}", forget_job, breaks_lock, consumes::write),
     Route(get, "/v1/config", list_keys, any_caller, consumes::nothing).with_parameters(keys_list),
     Route(get, "/v1/history", get_history, any_caller, consumes::nothing)
         .with_parameters(key_history),

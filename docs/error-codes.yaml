@@ -50,6 +50,8 @@ session-not-found: >-
   the work under its locks, close it, and create a new session.
 key-not-found: >-
   The key does not exist, or did not exist at the requested revision.
+job-not-found: >-
+  No run of this lock is recorded. List the jobs with `gavel locks jobs`.
 member-not-found: >-
   The member does not exist. List the members with `gavel member ls`.
 quota-not-found: >-
@@ -87,6 +89,12 @@ already-waiting: >-
 already-held: >-
   The session already holds some of the requested locks, such as `lock`, or holds them from different grants.
   Release them first, or omit them.
+already-run: >-
+  A run of `label` has succeeded, or all its attempts have been started; `token`, `state` and `exit_code` describe
+  the latest one. Skip the job.
+label-too-old: >-
+  The job has discarded its oldest records, and `label` is not above their labels, so it may have run already. Use
+  labels that increase, such as dates, or forget the job with `gavel locks forget`.
 not-holder: >-
   The session or fencing token neither holds nor waits for the lock. It may already have been released or
   lost.
@@ -209,8 +217,8 @@ outcome-unknown: >-
 http-version: >-
   The request uses a major version other than HTTP/1. Use HTTP/1.1.
 storage-limit-reached: >-
-  The cluster has reached its limit on the number or total size of keys; `limit` is `keys` or `key_bytes`.
-  Delete keys.
+  The cluster has reached its limit on the number or total size of keys or tags, or on the number of jobs; `limit`
+  says which. Delete keys, remove tags, or forget retired jobs.
 quota-exceeded: >-
   The write would exceed the quota in `quota`. Delete keys, write smaller values or raise the quota.
 storage-full: >-

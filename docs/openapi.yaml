@@ -25,7 +25,7 @@ tags:
   - name: sessions
     description: A session shows that a client is alive. Its locks and ephemeral keys are removed when it expires or is closed.
   - name: locks
-    description: Exclusive locks, shared locks and semaphores, with ordered queues and fencing tokens.
+    description: Exclusive locks, shared locks and semaphores, with ordered queues and fencing tokens, and jobs that run once.
   - name: config
     description: The key-value store, with transactions, key history, schemas and quotas.
   - name: watches
@@ -83,6 +83,7 @@ paths:
       x-needs: '`acquire` on some lock, or `write` on some key. The caller sees its own sessions, or all sessions with `read` on all locks.'
       summary: List the sessions, oldest first.
       parameters:
+        - $ref: '#/components/parameters/SessionMatch'
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
@@ -105,6 +106,7 @@ paths:
                 required: [revision, sessions]
                 properties:
                   revision: {$ref: '#/components/schemas/Revision'}
+                  total: {description: 'The number of all sessions, regardless of `match`. It is absent if the caller sees only its own.', type: integer}
                   sessions:
                     type: array
                     items: {$ref: '#/components/schemas/Session'}
@@ -511,6 +513,18 @@ paths:
           in: query
           description: The fencing token of the grant. Add `session` if several holders share it.
           schema: {$ref: '#/components/schemas/Token'}
+        - name: exit_code
+          in: query
+          description: >-
+            The result of a run: 0 if it succeeded. A run that ends without one is recorded as `interrupted`.
+            Ignored if the hold is not a run. Cannot be combined with `force`.
+          schema: {$ref: '#/components/schemas/ExitCode'}
+        - name: started
+          in: query
+          description: >-
+            With `false`, the job was never started: the run's record is removed, and the attempt does not count.
+            Ignored if the hold is not a run. Cannot be combined with `exit_code` or `force`.
+          schema: {type: boolean, default: true}
         - name: force
           in: query
           description: >-
@@ -581,6 +595,15 @@ paths:
           in: query
           description: With `token`, also check that this session holds the lock.
           schema: {$ref: '#/components/schemas/SessionId'}
+        - name: from_position
+          in: query
+          description: Without `token`, list the holders and the waiters from this position on. Positions shift as clients leave.
+          schema: {type: integer, minimum: 1, default: 1}
+        - name: limit
+          in: query
+          description: Without `token`, the maximum number of holders, and of waiters, in the response.
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}
+        - $ref: '#/components/parameters/SessionMatch'
       responses:
         '200':
           description: The lock. A lock that was never acquired is reported as free.
@@ -600,6 +623,121 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/runs:
+    get:
+      tags: [locks]
+      operationId: listJobs
+      x-needs: '`read` on some lock with the prefix.'
+      summary: List jobs, each with its latest run. A job is a lock that was acquired with `once` or `every`.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/CursorInQuery'
+        - $ref: '#/components/parameters/Prefix'
+      responses:
+        '200':
+          description: One page in name order, read at one revision.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [revision, items]
+                properties:
+                  revision: {$ref: '#/components/schemas/Revision'}
+                  items: {type: array, items: {$ref: '#/components/schemas/Job'}}
+                  next_cursor: {$ref: '#/components/schemas/Cursor'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/runs/{name}:
+    parameters:
+      - $ref: '#/components/parameters/LockName'
+    get:
+      tags: [locks]
+      operationId: getJob
+      x-needs: '`read` on the lock.'
+      summary: Get a job and the records of its runs.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - name: limit
+          in: query
+          description: The maximum number of runs in a page.
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 20}
+        - $ref: '#/components/parameters/CursorInQuery'
+      responses:
+        '200':
+          description: The job, with one page of `runs`.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Job'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    delete:
+      tags: [locks]
+      operationId: forgetJob
+      x-needs: '`break` on the lock.'
+      summary: Forget a retired job and its runs.
+      description: >-
+        The job's metrics disappear, and each of its labels can run again. While the job is running, the response
+        is 409 `lock-held`.
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+      responses:
+        '200':
+          description: The job was removed.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Cluster: {$ref: '#/components/headers/Cluster'}
+            Gavel-Endpoints: {$ref: '#/components/headers/Endpoints'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [forgotten, revision]
+                properties:
+                  forgotten: {type: boolean, const: true}
+                  revision: {$ref: '#/components/schemas/Revision'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -653,7 +791,8 @@ paths:
         All pages are read at the revision of the first page. If that revision is no longer in the key
         history, the next page fails with 410 `compacted`. A page at an earlier revision may have fewer keys
         than `limit`, or none, and still be followed by another page. With the header `Prefer: return=minimal`
-        and without `delimiter`, an item has only `key`, `value`, `encoding`, `content_type`, `revision` and `version`.
+        and without `delimiter`, an item has only `key`, `value`, `encoding`, `content_type`, `revision`, `version`
+        and the fields of its TTL.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
@@ -801,10 +940,16 @@ paths:
         - name: session
           in: query
           description: >-
-            Make the key ephemeral, so that it is deleted with this session. A put without this parameter
+            Make the key ephemeral, so that it is deleted with this session. A put without this parameter or `ttl`
             makes the key permanent. From format level 9, a put without a condition gets 409 `key-not-ephemeral`
             if the key exists and is permanent.
           schema: {$ref: '#/components/schemas/SessionId'}
+        - name: ttl
+          in: query
+          description: >-
+            Delete the key after this time (1s to 8784h, which is 366 days). Each put sets the TTL again. Cannot be
+            combined with `session`, and needs format level 9.
+          schema: {$ref: '#/components/schemas/Duration'}
         - $ref: '#/components/parameters/GavelLock'
         - $ref: '#/components/parameters/IfLocksHeld'
         - $ref: '#/components/parameters/IfMatch'
@@ -3892,6 +4037,13 @@ components:
       in: query
       description: The maximum number of entries in a page.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+    SessionMatch:
+      name: match
+      in: query
+      description: >-
+        List only the sessions whose name contains this text, or whose ID it is. The case of ASCII letters is ignored.
+        One request examines at most 10,000 entries of a list, so a page may be empty although another one follows.
+      schema: {type: string, maxLength: 256}
     CursorInQuery:
       name: cursor
       in: query
@@ -4169,8 +4321,9 @@ components:
         session has left the queue; `holders` is empty while locks are paused after a restore.
         With `deadlock`, `mode-mismatch`, `limit-mismatch`, `already-waiting` or
         `already-held`, waiting would not help. With `stale-token`, which has the current `token`, the request
-        was a retry under an Idempotency-Key and the original grant is no longer held. With `needs-level`, the
-        cluster's format level is too old for `leave_after`, `session_name` or `lock_delay`.
+        was a retry under an Idempotency-Key and the original grant is no longer held. With `already-run` or
+        `label-too-old`, no run of the label is started. With `needs-level`, the cluster's format level is too old
+        for `leave_after`, `session_name`, `lock_delay`, `once` or `every`.
       headers:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -4328,7 +4481,8 @@ components:
           allOf: [{$ref: '#/components/schemas/SessionId'}]
         session_name:
           description: >-
-            The name of the session that `ttl` creates. Cannot be combined with `session`.
+            The name of the session that `ttl` creates. Cannot be combined with `session`. For a run, the default is
+            the client's address.
           type: string
           maxLength: 256
         lock_delay:
@@ -4338,6 +4492,26 @@ components:
         mode: {$ref: '#/components/schemas/LockMode'}
         limit: {$ref: '#/components/schemas/LockLimit'}
         metadata: {$ref: '#/components/schemas/Metadata'}
+        once:
+          description: >-
+            Make the grant a run of this label. It is refused with 409 `already-run` if a run of the label has
+            succeeded, or `attempts` runs have started. The lock must be exclusive.
+          allOf: [{$ref: '#/components/schemas/RunLabel'}]
+        every:
+          description: >-
+            How often the job is expected, in whole seconds from 1s to 8784h (366 days). Without `once`, the grant is
+            a run whose label is the start of the current period by the cluster's clock.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
+        offset:
+          description: >-
+            Periods start this long after the multiples of `every` since 1970 (UTC). Whole seconds, shorter than `every`.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
+        attempts:
+          description: How many runs of a label may start until one succeeds. Requires `once` or `every`.
+          type: integer
+          minimum: 1
+          maximum: 16
+          default: 1
       not: {$ref: '#/components/schemas/ExclusiveWithLimit'}
     ExclusiveWithLimit:
       description: An invalid combination, because an exclusive lock has no limit.
@@ -4430,6 +4604,8 @@ components:
             this is the session that it created.
           allOf: [{$ref: '#/components/schemas/SessionId'}]
         since: {type: string, format: date-time}
+        label: {$ref: '#/components/schemas/RunLabel'}
+        attempt: {description: 'For a run, its number among the runs of its label, starting at 1.', type: integer}
         revision:
           description: The revision at which the fencing token was checked.
           allOf: [{$ref: '#/components/schemas/Revision'}]
@@ -4465,6 +4641,7 @@ components:
         held_for: {$ref: '#/components/schemas/Duration'}
         expires_in: {$ref: '#/components/schemas/ExpiresIn'}
         metadata: {$ref: '#/components/schemas/Metadata'}
+        label: {$ref: '#/components/schemas/RunLabel'}
         asked_to_let_go: {$ref: '#/components/schemas/AskedToLetGo'}
     Lock:
       type: object
@@ -4476,11 +4653,12 @@ components:
           description: The revision of the read.
           allOf: [{$ref: '#/components/schemas/Revision'}]
         limit: {$ref: '#/components/schemas/LockLimit'}
-        holders: {description: 'The first 1000 holders, oldest first.', type: array, items: {$ref: '#/components/schemas/Holder'}}
+        holders: {description: 'One page of the holders, oldest first.', type: array, items: {$ref: '#/components/schemas/Holder'}}
         holder_count: {type: integer}
         queue_length: {type: integer}
+        next_position: {description: 'The `from_position` of the next page, if there is one.', type: integer}
         queue:
-          description: The first 1000 waiters.
+          description: One page of the waiters.
           type: array
           items:
             type: object
@@ -4495,6 +4673,7 @@ components:
                 description: The waiter leaves the queue when it has had no open request for this long.
                 allOf: [{$ref: '#/components/schemas/Duration'}]
               metadata: {$ref: '#/components/schemas/Metadata'}
+              label: {$ref: '#/components/schemas/RunLabel'}
         paused_for:
           description: The cluster was restored or recovered, and grants no locks for this much longer.
           allOf: [{$ref: '#/components/schemas/Duration'}]
@@ -4511,6 +4690,57 @@ components:
             author: {description: The author of a forced release., type: string}
             comment: {description: The reason for a forced release., type: string}
             identity: {$ref: '#/components/schemas/ByIdentity'}
+    RunLabel:
+      description: The label of a run, such as a date. UTF-8 of at most 128 bytes, without control characters.
+      type: string
+      minLength: 1
+      maxLength: 128
+    RunState:
+      description: A run is `interrupted` if its lock was released or lost without an exit code.
+      type: string
+      enum: [running, succeeded, failed, interrupted]
+    ExitCode: {description: 'The exit code of a run that has succeeded (0) or failed.', type: integer, minimum: 0, maximum: 255}
+    Run:
+      type: object
+      required: [token, label, attempt, host, session, started_at, state]
+      properties:
+        token: {$ref: '#/components/schemas/Token'}
+        label: {$ref: '#/components/schemas/RunLabel'}
+        attempt: {description: 'Its number among the runs of its label, starting at 1.', type: integer}
+        host: {description: The name of the session., type: string}
+        session: {$ref: '#/components/schemas/SessionId'}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
+        started_at: {type: string, format: date-time}
+        ended_at: {type: string, format: date-time}
+        state: {$ref: '#/components/schemas/RunState'}
+        exit_code: {$ref: '#/components/schemas/ExitCode'}
+    Job:
+      description: '`every`, `offset` and `attempts` are those of the latest run.'
+      type: object
+      required: [name, attempts, created_at, failures, overdue, run_count]
+      properties:
+        name: {$ref: '#/components/schemas/Name'}
+        every: {$ref: '#/components/schemas/Duration'}
+        offset: {$ref: '#/components/schemas/Duration'}
+        attempts: {type: integer}
+        created_at: {type: string, format: date-time}
+        succeeded_at: {description: When the latest successful run ended., type: string, format: date-time}
+        failures: {description: The number of runs that have failed or were interrupted since the last success., type: integer}
+        overdue:
+          description: The job has a period, and its last success, or else its creation, was more than 1.5 periods ago.
+          type: boolean
+        run_count: {description: The number of retained runs., type: integer}
+        last_run: {description: In a list of jobs., allOf: [{$ref: '#/components/schemas/Run'}]}
+        runs: {description: 'For a single job: one page of its runs, newest first.', type: array, items: {$ref: '#/components/schemas/Run'}}
+        revision: {description: For a single job., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        next_cursor: {$ref: '#/components/schemas/Cursor'}
+    KeyTtl:
+      description: The key is deleted this long after its put (1s to 8784h, which is 366 days). Cannot be combined with `session`.
+      allOf: [{$ref: '#/components/schemas/Duration'}]
+    KeyExpiresIn:
+      description: The rest of the key's TTL. Omitted in reads of an earlier revision.
+      allOf: [{$ref: '#/components/schemas/Duration'}]
+    Expired: {description: The key was deleted because its TTL had elapsed., type: boolean, const: true}
     WasPut:
       type: object
       required: [key, revision, version]
@@ -4536,6 +4766,8 @@ components:
         consul: {$ref: '#/components/schemas/ConsulMarks'}
         size: {description: The size of the value in bytes. Present in lists., type: integer}
         session: {description: The session that owns an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+        ttl: {$ref: '#/components/schemas/KeyTtl'}
+        expires_in: {$ref: '#/components/schemas/KeyExpiresIn'}
     ConsulMarks:
       description: Attributes that Consul's API stores with the key. Omitted if there are none.
       type: object
@@ -4632,6 +4864,8 @@ components:
         content_type: {type: string}
         value: {description: 'The value of a put, encoded as in lists.'}
         encoding: {type: string, const: base64}
+        ttl: {$ref: '#/components/schemas/KeyTtl'}
+        expired: {$ref: '#/components/schemas/Expired'}
     KeyDifference:
       type: object
       required: [key, from_revision, to_revision, same, from, to]
@@ -4884,6 +5118,7 @@ components:
               type: string
               maxLength: 256
             session: {description: Makes the key ephemeral., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+            ttl: {$ref: '#/components/schemas/KeyTtl'}
     DeleteOperation:
       type: object
       additionalProperties: false
@@ -4954,6 +5189,8 @@ components:
                   modified_at: {type: string, format: date-time}
                   consul: {$ref: '#/components/schemas/ConsulMarks'}
                   session: {$ref: '#/components/schemas/SessionId'}
+                  ttl: {$ref: '#/components/schemas/KeyTtl'}
+                  expires_in: {$ref: '#/components/schemas/KeyExpiresIn'}
     RulePrefix:
       description: A prefix of a valid name. No segment before a slash may be empty, `.` or `..`.
       type: string
@@ -5092,6 +5329,7 @@ components:
         content_type: {type: string}
         version: {type: integer, minimum: 1}
         session: {description: The session that owns an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+        ttl: {$ref: '#/components/schemas/KeyTtl'}
     DeleteEvent:
       description: A key was deleted.
       type: object
@@ -5105,6 +5343,7 @@ components:
         identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {description: The key was deleted while the snapshot was being sent., allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
         key: {$ref: '#/components/schemas/KeyName'}
+        expired: {$ref: '#/components/schemas/Expired'}
     LockEvent:
       description: A lock gained or lost a holder, or its lock-delay was cancelled.
       type: object
@@ -5200,6 +5439,7 @@ components:
         content_type: {type: string}
         version: {type: integer, minimum: 1}
         session: {description: The session that owns an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+        ttl: {$ref: '#/components/schemas/KeyTtl'}
 
     LatestChange:
       description: A recent change. Clients must ignore unknown types, because more may be added.
@@ -5939,6 +6179,9 @@ components:
               lock: {$ref: '#/components/schemas/Name'}
         cycle_length: {description: 'With `deadlock`: the number of waits in the cycle.', type: integer}
         token: {$ref: '#/components/schemas/Token'}
+        label: {$ref: '#/components/schemas/RunLabel'}
+        state: {description: 'With `already-run`: the state of the label''s latest run, which has `token`.', allOf: [{$ref: '#/components/schemas/RunState'}]}
+        exit_code: {$ref: '#/components/schemas/ExitCode'}
         revision: {$ref: '#/components/schemas/Revision'}
         oldest_revision: {$ref: '#/components/schemas/Revision'}
         key: {description: 'With `compacted`, the key whose history is missing. With `key-is-ephemeral` or `schema-violation`, the key being written.', type: string}

@@ -65,11 +65,11 @@ std::string_view audit_event_of(const Call& call) {
     if (!writes && route.handle != get_backup) return {};
     const AuthContext& auth = call.auth;
     if (auth.principal.rights == nullptr) return {};
-    // Membership changes, backups, forced releases and changes of tokens count as operator actions
-    // for every caller.
+    // Membership changes, backups, forced releases, the removal of a job's records and changes of
+    // tokens count as operator actions for every caller.
     const bool is_privileged = route.right.realm == statemachine::Realm::members || !writes ||
                                is_forced_release(call) || route.handle == rotate_token ||
-                               route.handle == revoke_token;
+                               route.handle == revoke_token || route.handle == forget_job;
     if (route.handle == enable_access ||
         (auth.is_enforced && (auth.principal.rights->is_operator() || is_privileged))) {
         return "operator";

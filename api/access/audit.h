@@ -26,6 +26,7 @@ public:
     bool has_address() const { return !address_.empty(); }
     // The address is stored early because a request is audited even if its client has disconnected.
     void set_address(std::string address) { address_ = std::move(address); }
+    std::string client_address(const Call& call) const;
 
     // The connection calls this once for each request.
     void record(const Call& call, unsigned status);
@@ -36,7 +37,6 @@ private:
     void record_anonymous(const Call& call, std::string address,
                           std::chrono::steady_clock::time_point now, unsigned status);
     void audit(const Call& call, std::string_view event, unsigned status) const;
-    std::string client_address(const Call& call) const;
 
     std::string address_;
     // This is the client address of the last request that arrived before access control was

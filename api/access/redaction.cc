@@ -48,6 +48,11 @@ Problem redact(const Call& call, const statemachine::Outcome& outcome, Problem p
         return with_detail(problem, "another session holds the lock or is ahead in the queue",
                            ',' + json.take());
     }
+    const auto* run = std::get_if<RunRefused>(&outcome);
+    if (run != nullptr && run->reason == RunRefused::Reason::already_run && !may_read(call.name)) {
+        return with_detail(problem, "the label '" + run->label + "' can have no further run",
+                           ',' + JsonWriter().text("label", run->label).take());
+    }
     if (std::holds_alternative<NotHolder>(outcome) && !may_read(call.name)) {
         return with_detail(
             problem,

@@ -18,8 +18,9 @@ namespace gavel::api {
 using statemachine::Intervention;
 
 void write_lock_details(JsonWriter& json, const statemachine::LockDetails& details) {
-    static_assert(fields_of<statemachine::LockDetails> == 1);
+    static_assert(fields_of<statemachine::LockDetails> == 2);
     json.raw("metadata", details.metadata.empty() ? "{}" : details.metadata);
+    if (details.run) json.text("label", details.run->label);
 }
 
 void write_dismissal(JsonWriter& json, const statemachine::Session& session) {

@@ -23,6 +23,7 @@ namespace gavel::api {
 namespace {
 
 using statemachine::LockMode;
+using statemachine::RunTerms;
 using statemachine::SessionId;
 using std::chrono::milliseconds;
 using Wanted = statemachine::AcquireLocks::Wanted;
@@ -75,9 +76,40 @@ std::optional<Problem> forbid_session_options(const JsonFields& fields, SessionI
     return std::nullopt;
 }
 
+// A period begins at a whole second, because its label has no fraction.
+as::Custom seconds_into(statemachine::DurationMs& target, statemachine::DurationMs least) {
+    return [&target, least](const JsonField& field) -> FieldFault {
+        const auto value = parse_duration(field.text);
+        if (!value) return Unfit{"must be a duration such as \"90s\", \"15m\" or \"24h\""};
+        target = value->count();
+        if (target < least)
+            return Unfit{"must be at least " + format_duration(milliseconds(least))};
+        if (target > statemachine::job_period_ms_max) return Unfit{"must not exceed 366 days"};
+        if (target % 1'000 != 0) return Unfit{"must be a whole number of seconds"};
+        return std::nullopt;
+    };
+}
+
+// Returns nothing if the body does not ask for a run.
+Result<std::optional<RunTerms>, Problem> run_of(RunTerms terms, const JsonFields& fields,
+                                                LockMode mode) {
+    static_assert(fields_of<RunTerms> == 4);
+    if (terms.every == 0 && find_field(fields, "offset") != nullptr)
+        return bad_field("offset", "requires every");
+    if (terms.every == 0 && terms.label.empty()) {
+        if (find_field(fields, "attempts") == nullptr) return std::optional<RunTerms>();
+        return bad_field("attempts", "requires once or every");
+    }
+    if (terms.every != 0 && terms.offset >= terms.every)
+        return bad_field("offset", "must be shorter than every");
+    if (mode == LockMode::shared)
+        return bad_field(terms.label.empty() ? "every" : "once", "requires an exclusive lock");
+    return std::optional(std::move(terms));
+}
+
 Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
     static_assert(fields_of<statemachine::AcquireLock> == 10);
-    static_assert(fields_of<statemachine::LockDetails> == 1);
+    static_assert(fields_of<statemachine::LockDetails> == 2);
     const auto& options = call.services.options;
     RequestReader request(call);
     const auto wait = request.duration("wait", {}, options.wait_max);
@@ -89,6 +121,7 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
                                       .ttl = ttl.value_or(milliseconds(0)).count(),
                                       .leave_after = leave_after.value_or(milliseconds(0)).count()};
     LockWish wish{.name = call.name};
+    RunTerms terms{.attempts = 1};
     const BodyField table[] = {
         {"session", as::Session{command.session}},
         {"session_name", as::Text{command.session_name, check_label}},
@@ -96,6 +129,10 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
         {"mode", mode_into(wish)},
         {"limit", limit_into(wish)},
         {"metadata", as::Metadata{command.details.metadata}},
+        {"once", as::Text{terms.label, check_run_label}},
+        {"every", seconds_into(terms.every, statemachine::job_period_ms_min)},
+        {"offset", seconds_into(terms.offset, 0)},
+        {"attempts", as::Count{terms.attempts, statemachine::run_attempts_max}},
     };
     const auto fields = read_body(call.request.body, table, {.may_be_empty = ttl.has_value()});
     if (!fields) return fields.error();
@@ -114,6 +151,12 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
     command.name = std::move(wanted->name);
     command.mode = wanted->mode;
     command.limit = wanted->limit;
+    auto run = run_of(std::move(terms), *fields, command.mode);
+    if (!run) return run.error();
+    command.details.run = *std::move(run);
+    // The record of a run shows the session's name as its host.
+    if (command.details.run && command.session == 0 && command.session_name.empty())
+        command.session_name = call.client_address();
     return command;
 }
 
@@ -147,7 +190,7 @@ FieldFault add_wanted(const JsonField& element, std::vector<Wanted>& locks) {
 Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& call) {
     static_assert(fields_of<statemachine::AcquireLocks> == 8);
     static_assert(fields_of<statemachine::AcquireLocks::Wanted> == 3);
-    static_assert(fields_of<statemachine::LockDetails> == 1);
+    static_assert(fields_of<statemachine::LockDetails> == 2);
     const auto& options = call.services.options;
     statemachine::AcquireLocks command;
     const auto add_lock = [&](const JsonField& lock) { return add_wanted(lock, command.locks); };
@@ -203,7 +246,7 @@ Result<milliseconds, Problem> parse_queue_for(const Call& call, bool is_try_with
 template <class WriteWhat>
 void respond_to_acquire(const CallPtr& call, const core::Executed& executed, SessionId session,
                         const WriteWhat& write_what) {
-    static_assert(fields_of<statemachine::LockGranted> == 4);
+    static_assert(fields_of<statemachine::LockGranted> == 6);
     JsonWriter json;
     if (const auto* queued = std::get_if<statemachine::LockQueued>(&executed.outcome)) {
         call->asks_to_wait = true;
@@ -220,6 +263,8 @@ void respond_to_acquire(const CallPtr& call, const core::Executed& executed, Ses
     json.number("token", granted->token);
     json.text("session", session_id(session != 0 ? session : granted->session));
     json.text("since", format_time(granted->since));
+    if (granted->attempt != 0)
+        json.text("label", granted->label).number("attempt", granted->attempt);
     auto response = json_response(granted->fresh ? 201 : 200, json.close('}').take());
     response.applied = std::max(executed.applied, granted->token);
     call->respond(std::move(response));
@@ -283,12 +328,23 @@ Response released(const Call& call, const core::Executed& executed) {
 }
 
 Result<statemachine::ReleaseLock, Problem> parse_release(const Call& call) {
-    static_assert(fields_of<statemachine::ReleaseLock> == 7);
+    static_assert(fields_of<statemachine::ReleaseLock> == 9);
     RequestReader request(call);
     statemachine::ReleaseLock command{.name = call.name};
     command.session = request.session(0);
     command.token = request.number("token");
+    command.exit_code = request.number("exit_code");
+    command.was_not_started =
+        call.parameters.find("started") != nullptr && !request.flag("started");
+    if (command.exit_code > statemachine::exit_code_max)
+        request.reject("exit_code", "must be from 0 to 255");
+    if (command.exit_code && command.was_not_started)
+        request.reject("exit_code", "cannot be combined with started=false");
     if (auto forced = request.take(forced_intervention_of(call))) {
+        if (command.exit_code || command.was_not_started) {
+            request.reject(command.exit_code ? "exit_code" : "started",
+                           "cannot be combined with force=true; only the holder reports on a run");
+        }
         command.force = true;
         command.asks_first = !forced->is_immediate;
         command.author = std::move(forced->author);

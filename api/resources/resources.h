@@ -32,6 +32,11 @@ void resume_locks(const CallPtr& call);
 void explain_lock(const CallPtr& call);
 void list_locks(const CallPtr& call);
 
+// runs.cc
+void list_jobs(const CallPtr& call);
+void get_job(const CallPtr& call);
+void forget_job(const CallPtr& call);
+
 // config.cc
 void get_key(const CallPtr& call);
 void put_key(const CallPtr& call);

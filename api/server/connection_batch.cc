@@ -45,6 +45,7 @@ public:
     }
 
     bool is_gone() const override { return connection_->is_gone(); }
+    std::string client_address() const override { return connection_->client_address(); }
     void respond(Response response) override {
         if (std::exchange(is_answered_, true)) return;
         auth.stream_slot.reset();

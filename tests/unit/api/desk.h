@@ -28,6 +28,7 @@ public:
 
     void respond(Response response) override;
     bool is_gone() const override { return gone; }
+    std::string client_address() const override { return "192.0.2.1"; }
     void start_stream(Response head, StreamEvents given) override;
     bool write_stream(std::shared_ptr<const std::string> piece) override;
     void end_stream() override { ended = true; }

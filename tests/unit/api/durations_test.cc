@@ -21,7 +21,7 @@ TEST(Duration, IsANumberAndAUnit) {
 TEST(Duration, MayBeASumAsOnTheCommandLine) {
     EXPECT_EQ(parse_duration("1m30s"), milliseconds(90'000));
     EXPECT_EQ(parse_duration("1h1m1.001s1ms"), milliseconds(3'661'002));
-    EXPECT_EQ(parse_duration("1000h1ms"), std::nullopt);
+    EXPECT_EQ(parse_duration("10000h1ms"), std::nullopt);
     EXPECT_EQ(parse_duration("0.5ms1s"), std::nullopt);
 }
 
