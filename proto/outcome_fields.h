@@ -78,7 +78,7 @@ inline constexpr auto fields<Deadlock> = Fields{
 
 template <>
 inline constexpr auto fields<LockRefused> = Fields{
-    field<1, &LockRefused::reason, Enum<LockRefused::Reason::held>>,
+    field<1, &LockRefused::reason, Enum<LockRefused::Reason::run>>,
     field<2, &LockRefused::lock, LockName>,
     field<3, &LockRefused::limit>,
 };

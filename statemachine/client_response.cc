@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "statemachine/jobs/labels.h"
 #include "statemachine/rules/rules.h"
 
 namespace gavel::statemachine {
@@ -21,10 +22,11 @@ std::optional<Outcome> lost_grant_outcome(const Machine& state, const Acquire& r
     if (const auto* granted = std::get_if<LockGranted>(&first)) {
         const SessionId session = request.session != 0 ? request.session : granted->session;
         for (const auto& wanted : request.locks) {
-            // A later request of the session may have replaced the wait and obtained another mode
-            // or limit.
+            // A later request of the session may have replaced the wait and obtained another mode,
+            // limit or run.
             const auto holder = state.holder(wanted.name, session);
             if (!holder || holder->mode != wanted.mode || holder->limit != wanted.limit ||
+                !repeats_terms(request.run, holder->details.run) ||
                 !state.is_live(wanted.name, granted->token, session))
                 return stale_token_of(state, wanted.name);
         }

@@ -80,8 +80,8 @@ struct Limits {
     std::uint64_t tagged_bytes = 256ULL << 20;
     std::uint64_t staged_bytes = 128ULL << 20;
     std::int64_t staged_ms = 120'000;
-    // From level 9 on (statemachine/jobs/). If all jobs together have too many records, the job
-    // with the most loses some.
+    // From level 9 on (statemachine/jobs/). If all jobs together have too many records, the largest
+    // job of the identity with the most loses some.
     std::size_t jobs = 4'096;
     std::size_t runs = 262'144;
     std::size_t runs_per_job = 1'000;

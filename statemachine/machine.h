@@ -118,6 +118,7 @@ public:
     std::optional<LockView> lock(std::string_view name, LockShown shown) const;
     std::optional<LockView> lock(std::string_view name) const { return lock(name, {}); }
     Ptr<Holder> holder(std::string_view lock, SessionId session) const;  // Null: does not hold it.
+    Ptr<Waiter> waiter(std::string_view lock, SessionId session) const;  // Null: does not wait.
     std::size_t queue_length(std::string_view lock) const;
     std::size_t contender_count(std::string_view lock) const;  // Its holders and waiters.
     // One that holds the lock with that token; null: nobody does.
@@ -184,6 +185,7 @@ public:
     // When the TTL of a key next elapses, by the age clock, and how many keys have a TTL.
     std::optional<TimeMs> next_ttl_end() const;
     std::size_t expiring_key_count() const;
+    std::optional<DurationMs> shortest_ttl() const;  // It is rounded down to a power of two.
     std::size_t version_count() const;
     std::uint64_t version_bytes() const;
     // Estimates how many slots with Entry::spares_room free this many of version_bytes().

@@ -159,7 +159,8 @@ struct LockRefused {
         mode,     // The session holds it, or waits for it, in the other mode.
         limit,    // Others hold it or wait for it under another limit.
         waiting,  // The session waits for it, or for it with others, by another request.
-        held      // Of several locks the session holds some, or has them by different grants.
+        held,     // Of several locks the session holds some, or has them by different grants.
+        run       // The session holds it or waits for it with other RunTerms; from level 9 on.
     };
     Reason reason{};
     std::string lock{};

@@ -6,6 +6,7 @@
 #include "statemachine/access/revocation.h"
 #include "statemachine/consul/key_delays.h"
 #include "statemachine/history/change_log.h"
+#include "statemachine/jobs/jobs.h"
 #include "statemachine/keys/keys.h"
 #include "statemachine/keys/quotas.h"
 #include "statemachine/keys/schemas.h"
@@ -42,7 +43,9 @@ struct Tables {
     Members members{limits, globals};
     Quotas quotas{limits};
     Sessions sessions{limits, quotas};
-    Locks locks{limits, globals, sessions};
+    AccessRegistry registry{limits};
+    Jobs jobs{limits, registry};
+    Locks locks{limits, globals, sessions, jobs};
     Schemas schemas{limits};
     ListPins pins;
     History* history = nullptr;  // This is one of the two below.
@@ -55,7 +58,6 @@ struct Tables {
     Timeline timeline{limits, keys, history, tags};
     Transaction transaction{keys, locks, sessions};
     KeyDelays delays;
-    AccessRegistry registry{limits};
     SessionCleanup cleanup{limits, sessions, locks, keys, delays};
     AccessEnforcer enforcer{registry, sessions, locks, keys, cleanup};
 };

@@ -8,6 +8,8 @@
 
 #include "core/leader/lease_book.h"
 #include "statemachine/client_response.h"
+#include "statemachine/jobs/jobs.h"
+#include "statemachine/jobs/labels.h"
 #include "statemachine/rules/rules.h"
 
 namespace gavel::core {
@@ -107,10 +109,12 @@ void LockWaits::add(Client client, const Command& command, const Applied& applie
     const SessionId session = opened ? queued.session : acquire.session;
     Wait wait{std::move(client), queued.attempt, opened, applied.certified};
 
-    const Revision number = machine.place(lock, session);
-    if (number == 0) {
+    const auto waiter = machine.waiter(lock, session);
+    if (!waiter) {
         // This is a repeat of a wait that has already ended.
-        Outcome end = outcome_of(wait, session, lock, nullptr);
+        Place ended{.session = session, .lock = lock};
+        if (acquire.run) ended.run = statemachine::with_label(*acquire.run, machine.globals().time);
+        Outcome end = outcome_of(wait, ended, nullptr);
         // A session that was granted several locks may have released one of the others since.
         auto over = std::holds_alternative<LockGranted>(end)
                         ? statemachine::superseding_outcome(machine, command, end)
@@ -123,17 +127,18 @@ void LockWaits::add(Client client, const Command& command, const Applied& applie
                                                           .over = true,
                                                           .certified = applied.certified});
     }
-    if (machine.attempt(lock, session) != wait.attempt) {
+    if (waiter->attempt != wait.attempt) {
         // The wait now belongs to a later request, whose timeout does not apply to this one.
         LockHeld held = held_by_others(lock);
         held.position = machine.position(lock, session);
         return respond(wait, std::move(held), applied.repeated);
     }
-    abandoned_.on_request(number);
-    disconnected_.erase(number);
-    Place& place = places_[number];
+    abandoned_.on_request(waiter->place);
+    disconnected_.erase(waiter->place);
+    Place& place = places_[waiter->place];
     place.session = session;
     place.lock = lock;
+    place.run = waiter->details.run;
     place.waits.push_back(std::move(wait));
     ++size_;
 }
@@ -177,27 +182,25 @@ void LockWaits::on_ended(Revision place, const Command& command, const Outcome& 
     if (const auto* leave = std::get_if<statemachine::LeaveQueue>(&command)) actor = leave->session;
     if (const auto acquire = acquire_of(command)) actor = acquire->session;
     const auto* refusal = actor == ended.session ? std::get_if<LockHeld>(&outcome) : nullptr;
-    for (const Wait& wait : ended.waits) {
-        respond(wait, outcome_of(wait, ended.session, ended.lock, refusal));
-    }
+    for (const Wait& wait : ended.waits) respond(wait, outcome_of(wait, ended, refusal));
     size_ -= ended.waits.size();
 }
 
-Outcome LockWaits::outcome_of(const Wait& wait, SessionId session, const std::string& lock,
-                              const LockHeld* refusal) const {
-    if (const auto own = context_.machine.holder(lock, session)) {
-        return LockGranted{.token = own->token,
-                           .since = own->since,
-                           .fresh = true,
-                           .session = wait.opened_session ? session : 0};
-    }
+Outcome LockWaits::outcome_of(const Wait& wait, const Place& place, const LockHeld* refusal) const {
+    const SessionId session = place.session;
+    const statemachine::Jobs& jobs = context_.machine.jobs();
+    if (const auto own = context_.machine.holder(place.lock, session))
+        return jobs.grant_of(*own, true, wait.opened_session ? session : 0);
     if (refusal != nullptr) return *refusal;
+    if (place.run) {
+        if (auto refused = jobs.refusal(place.lock, *place.run)) return *std::move(refused);
+    }
     // The client never knew a session that was opened for its wait. It only learns that it did not
     // get the lock.
     const auto found = context_.machine.session(session);
     const bool has_ended = found == nullptr || found->dismissed != 0;
     if (has_ended && !wait.opened_session) return statemachine::SessionNotFound{session};
-    return held_by_others(lock);
+    return held_by_others(place.lock);
 }
 
 LockHeld LockWaits::held_by_others(const std::string& lock) const {

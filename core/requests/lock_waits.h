@@ -111,6 +111,7 @@ private:
     struct Place {
         statemachine::SessionId session{};
         std::string lock{};
+        std::optional<statemachine::RunTerms> run{};  // These terms have their label.
         std::vector<Wait> waits{};
     };
 
@@ -118,8 +119,7 @@ private:
                    const statemachine::Outcome& outcome);
     void on_ended(statemachine::Revision place, const statemachine::Command& command,
                   const statemachine::Outcome& outcome);
-    statemachine::Outcome outcome_of(const Wait& wait, statemachine::SessionId session,
-                                     const std::string& lock,
+    statemachine::Outcome outcome_of(const Wait& wait, const Place& place,
                                      const statemachine::LockHeld* refusal) const;
     statemachine::LockHeld held_by_others(const std::string& lock) const;
     void respond(const Wait& wait, statemachine::Outcome outcome, bool repeated = false);

@@ -6,16 +6,31 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/jobs/labels.h"
 #include "statemachine/locks/holder_limit.h"
 #include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 
 Outcome Locks::acquire(Step& step, const AcquireLock& command, std::string_view idempotency_key) {
+    std::optional<LockDetails> labelled;
+    if (const auto& asked = command.details.run) {
+        const auto held = holder(command.name, command.session);
+        const auto waiting = waiter(command.name, command.session);
+        labelled = command.details;
+        labelled->run = with_label(*asked, step.time);
+        if (held || waiting) {
+            const auto& present = held ? held->details.run : waiting->details.run;
+            if (repeats_terms(asked, present)) labelled->run = present;
+        } else if (auto refused = jobs_.refusal(command.name, *labelled->run)) {
+            // The session is not checked first, because an earlier refusal may have ended it.
+            return *std::move(refused);
+        }
+    }
     const Wanted wanted{.name = command.name, .mode = command.mode, .limit = command.limit};
     return acquire(step, Asked{.session = command.session,
                                .locks = {&wanted, 1},
-                               .details = command.details,
+                               .details = labelled ? *labelled : command.details,
                                .wait = command.wait,
                                .ttl = command.ttl,
                                .leave_after = command.leave_after,
@@ -49,6 +64,10 @@ Outcome Locks::acquire(Step& step, const Asked& asked) {
         return SessionNotFound{asked.session};
     if (auto outcome = from_before(step, asked)) return *std::move(outcome);
     if (step.spares_room) return StorageFull{};
+    if (asked.details.run) {
+        if (const auto exceeded = jobs_.exceeded_limit(step, asked.locks.front().name))
+            return *exceeded;
+    }
     const std::string* in_the_way = blocked(asked);
     return in_the_way == nullptr ? take(step, asked) : enqueue(step, asked, *in_the_way);
 }
@@ -71,10 +90,15 @@ std::optional<Outcome> Locks::from_before(Step& step, const Asked& asked) {
         const auto own_place = claims_.place(asked.session, wanted.name);
         if (own_token || own_place) {
             had = at->first;
-            const LockMode mode = own_token
-                                      ? entry.holders.at({*own_token, asked.session}).holder->mode
-                                      : entry.queue.at(*own_place)->mode;
-            if (mode != wanted.mode) return because(Reason::mode);
+            const auto conflict = [&](const auto& own) -> std::optional<Reason> {
+                if (own.mode != wanted.mode) return Reason::mode;
+                if (own.details.run != asked.details.run) return Reason::run;
+                return std::nullopt;
+            };
+            const auto reason =
+                own_token ? conflict(*entry.holders.at({*own_token, asked.session}).holder)
+                          : conflict(*entry.queue.at(*own_place));
+            if (reason) return because(*reason);
         }
         const bool shares = wanted.mode == LockMode::shared;
         if (shares && entry.sharing > 0 && entry.limit != wanted.limit) {
@@ -96,7 +120,7 @@ std::optional<Outcome> Locks::from_before(Step& step, const Asked& asked) {
     }
     if (held == asked.locks.size()) {
         const auto& holder = locks_.find(had)->second.holders.at({token, asked.session}).holder;
-        return LockGranted{.token = token, .since = holder->since, .fresh = false};
+        return jobs_.grant_of(*holder, false);
     }
     if (waiting == asked.locks.size()) return ask_again(step, place, asked);
     if (held > 0) return LockRefused{.reason = Reason::held, .lock = std::string(had)};
@@ -112,20 +136,20 @@ Outcome Locks::take(Step& step, const Asked& asked) {
     if (!has_room_to_hold(step, asked.locks.size())) return LimitReached{LimitReached::What::locks};
     if (const auto exceeded = exceeded_own_limit(step, asked, hold_amount)) return *exceeded;
     const SessionId session = session_of(step, asked);
+    const Holder* granted = nullptr;
     for (const Wanted& wanted : asked.locks) {
-        grant(step, wake(wanted.name),
-              {.lock = wanted.name,
-               .session = session,
-               .token = step.revision,
-               .since = step.time,
-               .details = asked.details,
-               .mode = wanted.mode,
-               .limit = wanted.limit});
+        granted = &grant(step, wake(wanted.name),
+                         {.lock = wanted.name,
+                          .session = session,
+                          .token = step.revision,
+                          .since = step.time,
+                          .details = asked.details,
+                          .mode = wanted.mode,
+                          .limit = wanted.limit},
+                         step.owner());
     }
-    return LockGranted{.token = step.revision,
-                       .since = step.time,
-                       .fresh = true,
-                       .session = asked.session == 0 ? session : 0};
+    invariant(granted != nullptr, "an acquire names a lock");
+    return jobs_.grant_of(*granted, true, asked.session == 0 ? session : 0);
 }
 
 Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocked) {
@@ -158,6 +182,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .member = asked.leave_after > 0 ? step.member : MemberNumber{}});
         step.usage->add(charge_for(*waiter));
         step.rows.put(waiter_row(*waiter), waiter);
+        if (waiter->details.run) jobs_.add_waiter(step, *waiter);
         activity_.record(step.revision, at->first, session);
         if (entry.queue.empty()) waited_.emplace(at->first, at);
         entry.queue[step.revision] = std::move(waiter);

@@ -14,6 +14,7 @@
 
 #include "statemachine/commands.h"
 #include "statemachine/containers/name_index.h"
+#include "statemachine/jobs/jobs.h"
 #include "statemachine/limits.h"
 #include "statemachine/locks/claims.h"
 #include "statemachine/locks/lock_activity.h"
@@ -37,8 +38,8 @@ namespace gavel::statemachine {
 // lock's queue as O(log n).
 class Locks {
 public:
-    Locks(const Limits& limits, const Globals& globals, Sessions& sessions)
-        : limits_(limits), globals_(globals), sessions_(sessions) {}
+    Locks(const Limits& limits, const Globals& globals, Sessions& sessions, Jobs& jobs)
+        : limits_(limits), globals_(globals), sessions_(sessions), jobs_(jobs) {}
 
     // `idempotency_key` is the command's own, to be settled when the wait ends; may be empty.
     Outcome acquire(Step& step, const AcquireLock& command, std::string_view idempotency_key);
@@ -82,6 +83,7 @@ public:
     Token live_token(std::string_view name) const;  // The latest one; 0: nobody has the lock.
     Ptr<Holder> holder_with(std::string_view name, Token token) const;
     Ptr<Holder> holder(std::string_view name, SessionId session) const;
+    Ptr<Waiter> waiter(std::string_view name, SessionId session) const;
     std::vector<SessionId> holders_meant_by(const ReleaseLock& command) const;  // Of force.
     std::optional<LockView> find(std::string_view name, LockShown shown) const;
     std::size_t queue_length(std::string_view name) const;
@@ -138,6 +140,7 @@ private:
         std::string_view author{};
         std::string_view comment{};
         std::string_view identity{};
+        const ReleaseLock* release{};  // This is null unless the holder itself releases the lock.
     };
 
     // locks.cc
@@ -174,7 +177,8 @@ private:
     LockHeld give_up(Step& step, Table::iterator at, Revision place, Names& touched);
     Ptr<Waiter> dequeue(Step& step, Table::iterator at, Revision place, Names& touched);
     void settle(Step& step, Ptr<Waiter> waiter, const Outcome& outcome) const;
-    void grant(Step& step, Table::iterator at, Holder holder);
+    // `identity` is the one that asked for the lock.
+    const Holder& grant(Step& step, Table::iterator at, Holder holder, IdentityId identity);
     void vacate(Step& step, Table::iterator at, SessionId session, Letting letting);
     bool is_next(Table::iterator at, Revision place);
     void hand_on_to(Step& step, Table::iterator at, Revision place, Names& touched);
@@ -194,6 +198,7 @@ private:
     const Limits& limits_;
     const Globals& globals_;
     Sessions& sessions_;
+    Jobs& jobs_;
     Table locks_;
     Claims claims_;
     LockActivity activity_;

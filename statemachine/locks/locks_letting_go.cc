@@ -52,7 +52,7 @@ std::optional<Outcome> Locks::release_held(Step& step, Table::iterator at,
     } else {
         return std::nullopt;
     }
-    vacate(step, at, session, {.reason = ReleaseReason::released});
+    vacate(step, at, session, {.reason = ReleaseReason::released, .release = &command});
     hand_on(step, {command.name});
     return LockReleased{token};
 }
@@ -132,9 +132,8 @@ Outcome Locks::leave_queue(Step& step, const LeaveQueue& command) {
 
     const auto place = claims_.place(command.session, command.name);
     if (!place) {
-        if (const auto own = holder(command.name, command.session)) {
-            return LockGranted{.token = own->token, .since = own->since, .fresh = true};
-        }
+        if (const auto own = holder(command.name, command.session))
+            return jobs_.grant_of(*own, true);
         return refusal(command.name, at->second.queue.size() + 1, false);
     }
     const Waiter& waiter = *at->second.queue.at(*place);
@@ -196,7 +195,7 @@ std::size_t Locks::free_held(Step& step, SessionId session, ReleaseReason reason
 
 // The session is looked up at the very moment of the grant: nothing would ever release what is
 // granted to one that has ended.
-void Locks::grant(Step& step, Table::iterator at, Holder holder) {
+const Holder& Locks::grant(Step& step, Table::iterator at, Holder holder, IdentityId identity) {
     invariant(sessions_.contains(holder.session), "a lock is granted to a session that exists");
     Entry& entry = at->second;
     invariant(fits(entry, holder.mode, holder.limit), "only a lock that is free for it is granted");
@@ -208,6 +207,7 @@ void Locks::grant(Step& step, Table::iterator at, Holder holder) {
     ++held_;
     const Session& session = sessions_.at(holder.session);
     step.usage->add(charge_of(session, holder));
+    if (holder.details.run) jobs_.start(step, holder, session.name, identity);
     if (outlives_its_cluster(at->first)) step.record_lease_of(session);
     activity_.record(step.revision, at->first, holder.session);
     step.events.emplace_back(LockEvent{.lock = at->first,
@@ -219,7 +219,7 @@ void Locks::grant(Step& step, Table::iterator at, Holder holder) {
     const std::pair key{holder.token, holder.session};
     auto held = std::make_shared<const Holder>(std::move(holder));
     const RowMeasure measure = step.rows.put(std::move(row), held);
-    entry.holders.emplace(key, Held{std::move(held), measure});
+    return *entry.holders.emplace(key, Held{std::move(held), measure}).first->second.holder;
 }
 
 // Takes the lock from a holder. It goes to nobody else until hand_on().
@@ -235,6 +235,7 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, Letting le
     --held_;
     const Session& holding = sessions_.at(session);
     step.usage->remove(charge_of(holding, holder));
+    if (holder.details.run) jobs_.end(step, holder, letting.release);
     activity_.record(step.revision, at->first, session);
 
     // However a dismissed session gives the lock up, it does so because it was told to.
@@ -273,21 +274,30 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, Letting le
 }
 
 // These have lost a holder, somebody in the queue, or their delay: whoever is next now and can be
-// granted them is, from the front of each queue on.
+// granted them is, from the front of each queue on. Waiters whose label can have no further run
+// leave first.
 void Locks::hand_on(Step& step, Names touched) {
     for (std::size_t i = 0; i < touched.size(); ++i) {
         const auto at = locks_.find(touched[i]);
         if (at == locks_.end()) continue;
         while (!at->second.queue.empty()) {
             const Revision place = at->second.queue.begin()->first;
-            if (!is_next(at, place)) break;
+            const auto refused = jobs_.next_refused(*at->second.queue.begin()->second);
+            if (!refused && !is_next(at, place)) break;
             if (step.granted >= limits_.grants_per_command) {
                 // The leader times what is delayed, and goes on with it by a command of its own.
-                delay(step, at, 1);
+                if (!is_delayed(at->second)) delay(step, at, 1);
                 break;
             }
-            hand_on_to(step, at, place, touched);
+            if (refused) {
+                Names same_lock;
+                settle(step, dequeue(step, at, refused->place, same_lock), refused->outcome);
+                ++step.granted;
+            } else {
+                hand_on_to(step, at, place, touched);
+            }
         }
+        jobs_.remove_if_unused(step, at->first);
         rest(step, at);
     }
 }
@@ -312,26 +322,24 @@ void Locks::hand_on_to(Step& step, Table::iterator at, Revision place, Names& to
     const auto parts = parts_of(at, place);
     Names others;
     Ptr<Waiter> waiter;
+    const Holder* granted = nullptr;
     for (const auto part : parts) {
         waiter = dequeue(step, part, place, others);
-        grant(step, part,
-              {.lock = part->first,
-               .session = waiter->session,
-               .token = step.revision,
-               .since = step.time,
-               .details = waiter->details,
-               .mode = waiter->mode,
-               .limit = waiter->limit});
+        granted = &grant(step, part,
+                         {.lock = part->first,
+                          .session = waiter->session,
+                          .token = step.revision,
+                          .since = step.time,
+                          .details = waiter->details,
+                          .mode = waiter->mode,
+                          .limit = waiter->limit},
+                         waiter->identity);
         ++step.granted;
         // Who stood behind it there may be next.
         if (part != at) touched.push_back(part->first);
     }
     const bool opened = waiter->session == waiter->place;  // By the acquire itself.
-    settle(step, waiter,
-           LockGranted{.token = step.revision,
-                       .since = step.time,
-                       .fresh = true,
-                       .session = opened ? waiter->session : 0});
+    settle(step, waiter, jobs_.grant_of(*granted, true, opened ? waiter->session : 0));
 }
 
 // Leaves the queue, of several locks all of them; tells what was in the way.
@@ -363,6 +371,7 @@ Ptr<Waiter> Locks::dequeue(Step& step, Table::iterator at, Revision place, Names
     if (waiter->mode == LockMode::shared && --entry.sharing == 0) entry.limit = 0;
     if (claims_.leave(waiter->session, at->first)) step.unclaimed.push_back(waiter->session);
     several_.erase(place);
+    if (waiter->details.run) jobs_.remove_waiter(*waiter);
     --waiting_;
     step.usage->remove(charge_for(*waiter));
     touched.push_back(at->first);

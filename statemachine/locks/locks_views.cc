@@ -1,6 +1,7 @@
 // Locks: how a state is restored, looked at and checked.
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/invariant.h"
@@ -29,6 +30,7 @@ bool Locks::finish_load() {
     });
     for (auto& waiter : std::exchange(loaded_waiters_, {})) {
         if (!sessions_.contains(waiter->session)) return false;
+        if (waiter->details.run && !jobs_.load(*waiter)) return false;
         const auto at = locks_.find_or_add(waiter->lock);
         claims_.wait(waiter->session, at->first, waiter->place);
         several_[waiter->place].insert(waiter->lock);
@@ -46,6 +48,8 @@ bool Locks::finish_load() {
         };
         for (const auto& [key, held] : entry.holders) {
             if (!sessions_.may_own(key.second)) return false;
+            const auto run = jobs_.running(name);
+            if (held.holder->details.run && (!run || run->token != key.first)) return false;
             claims_.hold(key.second, name, key.first);
             share(held.holder->mode, held.holder->limit);
             ++held_;
@@ -80,6 +84,11 @@ Ptr<Holder> Locks::holder(std::string_view name, SessionId session) const {
     return token ? locks_.find(name)->second.holders.at({*token, session}).holder : nullptr;
 }
 
+Ptr<Waiter> Locks::waiter(std::string_view name, SessionId session) const {
+    const auto place = claims_.place(session, name);
+    return place ? locks_.find(name)->second.queue.at(*place) : nullptr;
+}
+
 LockView Locks::view(Table::const_iterator at, LockShown shown) const {
     const Entry& entry = at->second;
     LockView view{.name = at->first,
@@ -92,14 +101,14 @@ LockView Locks::view(Table::const_iterator at, LockShown shown) const {
                   .queue_length = entry.queue.size()};
     if (!entry.holders.empty()) view.latest_token = entry.holders.rbegin()->first.first;
     view.holders.reserve(std::min(shown.holders, entry.holders.size()));
-    for (const auto& [key, held] : entry.holders) {
+    for (const auto& [key, held] : entry.holders | std::views::drop(shown.skipped)) {
         if (view.holders.size() == shown.holders) break;
         view.holders.push_back(held.holder);
     }
     view.queue.reserve(std::min(shown.waiters, entry.queue.size()));
-    for (const auto& [place, waiter] : entry.queue) {
-        if (view.queue.size() == shown.waiters) break;
-        view.queue.push_back(waiter);
+    for (auto next = entry.queue.find_by_order(shown.skipped);
+         next != entry.queue.end() && view.queue.size() < shown.waiters; ++next) {
+        view.queue.push_back(next->second);
     }
     return view;
 }
@@ -227,6 +236,11 @@ void Locks::check(const std::string& name, const Entry& entry) const {
                   entry.holders.begin()->second.holder->mode == LockMode::exclusive ||
                   entry.holders.size() <= capacity(entry.limit),
               "no more share a lock than its limit says");
+    const Holder* first =
+        entry.holders.empty() ? nullptr : entry.holders.begin()->second.holder.get();
+    const auto run = jobs_.running(name);
+    invariant((run ? run->token : 0) == (first != nullptr && first->details.run ? first->token : 0),
+              "a run is running exactly while its lock is held for it");
     for (const auto& [place, waiter] : entry.queue) {
         invariant(waiter->lock == name && waiter->place == place, "a waiter is at its place");
         invariant(sessions_.contains(waiter->session), "a waiter's session exists");

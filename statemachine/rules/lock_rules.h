@@ -82,7 +82,8 @@ struct Rules<AcquireLock> : HasReserve<KeyPool::locks> {
         return Acquire{
             .session = command.session,
             .locks = {{.name = command.name, .mode = command.mode, .limit = command.limit}},
-            .wait = command.wait};
+            .wait = command.wait,
+            .run = command.details.run};
     }
     static std::uint64_t cost(const CostBasis& basis, const AcquireLock& command) {
         return command.wait > 0 ? wait_cost(basis, command.name, command.session) : 0;
@@ -138,6 +139,19 @@ struct Rules<ReleaseLock> : UsesNoSession, AcquiresNoLock, IsCheap {
         return {.reserve = command.force ? if_forced : KeyPool::locks,
                 .is_idempotent = !command.force,
                 .doubles_allowance = true};
+    }
+};
+
+template <>
+struct Rules<ForgetJob> : UsesNoSession, AcquiresNoLock, HasReserve<KeyPool::deletes> {
+    static Outcome apply(Tables& tables, Step& step, const ForgetJob& command) {
+        return tables.jobs.forget(step, command);
+    }
+    static void permissions(const PermissionSink& need, const ForgetJob& command) {
+        need.lock(verb::break_lock, command.lock);
+    }
+    static std::uint64_t cost(const CostBasis& basis, const ForgetJob& command) {
+        return basis.tables.jobs.run_count(command.lock) * name_cost;
     }
 };
 

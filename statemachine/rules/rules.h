@@ -40,6 +40,7 @@ struct Acquire {
     std::vector<AcquireLocks::Wanted> locks{};
     DurationMs wait{};
     bool is_bulky{};  // It stores so much metadata that it is expensive even without contention.
+    std::optional<RunTerms> run{};
 };
 std::optional<Acquire> acquire_of(const Command& command);
 
