@@ -11,6 +11,7 @@
 #include "core/config.h"
 #include "core/context.h"
 #include "core/leader/cluster_clock.h"
+#include "core/leader/key_expiry.h"
 #include "core/leader/leader_duties.h"
 #include "core/leader/leadership_transfer.h"
 #include "core/leader/lease_timers.h"
@@ -52,6 +53,9 @@ public:
     // Call this a few times per heartbeat. `now` never goes back, but `wall` may jump.
     void tick(paxos::Tick now, statemachine::TimeMs wall);
     void receive(paxos::MemberId from, proto::PeerMessage&& message);
+    // The driver may call this after the input of a turn. A TTL counts from its put's proposal, and
+    // the last tick may be from before the client sent that put.
+    void set_proposal_time(paxos::Tick now) { proposals_.set_time(now); }
     // The driver may call this right before end_turn(). It treats the result like part of a Turn.
     std::optional<EarlyPart> hand_on();
     // Call this when no other input is waiting. It executes what was chosen, and returns the
@@ -222,6 +226,7 @@ private:
     Proposals proposals_{context_, clock_};
     LeaderDuties duties_{context_, peers_, upgrade_, proposals_};
     LeaseTimers timers_{context_, peers_, proposals_};
+    KeyExpiry key_expiry_{context_, proposals_};
     LeadershipTransfer transfer_{context_, peers_, turn_};
 
     LockWaits waits_{context_, peers_, turn_};

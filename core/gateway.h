@@ -119,6 +119,8 @@ public:
     // What the voters' clocks agree on; from any thread. The state's own time stands still between
     // commands.
     virtual statemachine::TimeMs time() const = 0;
+    // Returns the age clock by which the TTLs of keys end, extrapolated since the last command.
+    virtual statemachine::TimeMs ttl_clock() const = 0;
 };
 
 }  // namespace gavel::core

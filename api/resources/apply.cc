@@ -64,7 +64,8 @@ Problem apply_problem(const statemachine::Outcome& outcome, Revision if_as_at, R
         return in_the_future(if_as_at, newest);
     Problem problem = to_problem(outcome);
     if (refused != nullptr && refused->reason == Refused::Reason::ephemeral)
-        problem.detail = "'" + refused->key + "' is an ephemeral key, which an apply cannot change";
+        problem.detail =
+            "'" + refused->key + "' has a session or a TTL, so an apply cannot change it";
     return problem;
 }
 

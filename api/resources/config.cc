@@ -1,3 +1,5 @@
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "api/durations.h"
@@ -30,7 +32,7 @@ using statemachine::Revision;
 constexpr std::string_view default_content_type = "application/octet-stream";
 
 Result<statemachine::PutKey, Problem> parse_put(Call& call) {
-    static_assert(fields_of<statemachine::PutKey> == 10);
+    static_assert(fields_of<statemachine::PutKey> == 11);
     statemachine::PutKey command;
     const auto* type = call.request.header("content-type");
     // Generated clients send the wildcard, which is no type.
@@ -54,6 +56,11 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
     command.precondition = request.take(precondition_of(call));
     command.guard = request.take(guard_of(call));
     command.session = request.session().value_or(0);
+    const auto ttl =
+        request.duration("ttl", std::chrono::milliseconds(statemachine::key_ttl_ms_min),
+                         std::chrono::milliseconds(statemachine::key_ttl_ms_max));
+    if (ttl) command.ttl = ttl->count();
+    if (ttl && command.session != 0) request.reject("ttl", "cannot be combined with session");
     Note note = request.take(note_of(call));
     if (request.problem()) return *request.problem();
     command.author = std::move(note.author);
@@ -159,22 +166,38 @@ Finish finish_tree_deletion(statemachine::DeletePrefix command) {
 
 }  // namespace
 
-void write_item(JsonWriter& json, const KeyValue& value, Values values) {
+ItemStyle item_style(const Call& call, bool keys_only) {
+    ItemStyle style{.values = values_for(call.parameters, keys_only)};
+    if (call.parameters.find("revision") == nullptr)
+        style.ttl_clock = call.services.gateway.ttl_clock();
+    return style;
+}
+
+void write_expiry(JsonWriter& json, const KeyValue& value, const ItemStyle& style) {
+    write_ttl(json, value);
+    if (value.ttl == 0 || !style.ttl_clock) return;
+    const auto left =
+        std::clamp<statemachine::DurationMs>(value.expires_at - *style.ttl_clock, 0, value.ttl);
+    json.text("expires_in", format_duration(std::chrono::milliseconds(left)));
+}
+
+void write_item(JsonWriter& json, const KeyValue& value, const ItemStyle& style) {
     json.open('{');
-    write_item_members(json, value, values);
+    write_item_members(json, value, style);
     json.close('}');
 }
 
-void write_item_members(JsonWriter& json, const KeyValue& value, Values values) {
-    static_assert(fields_of<KeyValue> == 14);
+void write_item_members(JsonWriter& json, const KeyValue& value, const ItemStyle& style) {
+    static_assert(fields_of<KeyValue> == 16);
     json.text("key", value.key);
-    write_value(json, value, values);
+    write_value(json, value, style.values);
     json.text("content_type", value.content_type).number("create_revision", value.created);
     json.number("revision", value.modified).number("version", value.version);
     json.text("author", value.author).text("reason", value.reason);
     write_identity(json, value.identity);
     json.text("modified_at", format_time(value.modified_at));
     if (value.session != 0) json.text("session", session_id(value.session));
+    write_expiry(json, value, style);
     if (const auto& marks = value.marks; marks != statemachine::KeyMarks{}) {
         // Flags have 64 bits, which readers of JSON would round.
         json.key("consul").open('{').text("flags", std::to_string(marks.flags));
@@ -191,7 +214,7 @@ bool KeyConditions::is_unchanged(const Ptr<KeyValue>& value) const {
 
 Response key_response(const Call& call, const Ptr<KeyValue>& value,
                       const KeyConditions& conditions) {
-    static_assert(fields_of<statemachine::KeyValue> == 14);
+    static_assert(fields_of<statemachine::KeyValue> == 16);
     if (value == nullptr) {
         using statemachine::Outcome;
         return problem_response(
@@ -218,7 +241,7 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
     }
     if (conditions.meta) {
         JsonWriter json;
-        write_item(json, *value, values_for(call.parameters));
+        write_item(json, *value, item_style(call));
         response.add("Content-Type", "application/json");
         response.body = json.take();
         return response;

@@ -87,7 +87,7 @@ Response folder_response(const Call& call, const FolderListing& listing) {
     std::size_t count = 0;
     for (; count < listing.all.size() && json.size() < page_bytes_max; ++count) {
         if (const auto& value = listing.all[count].value)
-            write_listed_item(json, *value, values_for(call.parameters, listing.keys_only));
+            write_listed_item(json, *value, item_style(call, listing.keys_only));
     }
     json.close(']').key("folders").open('[');
     for (const FolderEntry& entry : std::span(listing.all).first(count)) {

@@ -74,22 +74,24 @@ void keep_readable(const Machine& state, const std::string& key, Revision floor,
 }
 
 void write_change(JsonWriter& json, const KeyValue& put, Values values) {
-    static_assert(fields_of<KeyValue> == 14);
+    static_assert(fields_of<KeyValue> == 16);
     json.open('{').text("kind", "put").number("revision", put.modified);
     json.number("version", put.version).text("time", format_time(put.modified_at));
     json.text("author", put.author).text("reason", put.reason);
     write_identity(json, put.identity);
     json.text("content_type", put.content_type);
+    write_ttl(json, put);
     write_value(json, put, values);
     json.close('}');
 }
 
 void write_change(JsonWriter& json, const KeyDeletion& deletion, Values) {
-    static_assert(fields_of<KeyDeletion> == 7);
+    static_assert(fields_of<KeyDeletion> == 8);
     json.open('{').text("kind", "delete").number("revision", deletion.revision);
     json.number("version", deletion.version).text("time", format_time(deletion.at));
     json.text("author", deletion.author).text("reason", deletion.reason);
     write_identity(json, deletion.identity);
+    if (deletion.is_expiry) json.flag("expired", true);
     json.close('}');
 }
 
@@ -163,7 +165,7 @@ void write_side(JsonWriter& json, std::string_view name, const Ptr<KeyValue>& va
                 Values values) {
     json.key(name);
     if (value) {
-        write_item(json, *value, values);
+        write_item(json, *value, {.values = values});
     } else {
         json.null();
     }

@@ -135,8 +135,9 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
 }
 
 // These are the fields that the libraries use. They take half the time to write and to parse.
-void write_minimal_item(JsonWriter& json, const KeyValue& value, Values values) {
-    write_value(json.open('{').text("key", value.key), value, values);
+void write_minimal_item(JsonWriter& json, const KeyValue& value, const ItemStyle& style) {
+    write_value(json.open('{').text("key", value.key), value, style.values);
+    write_expiry(json, value, style);
     json.text("content_type", value.content_type).number("revision", value.modified);
     json.number("version", value.version).close('}');
 }
@@ -156,10 +157,10 @@ Response render(Call& call, const Listed& listed) {
     json.open('{').number("revision", listed.revision).key("items").open('[');
     const auto write =
         call.request.prefers("return=minimal") ? write_minimal_item : write_listed_item;
-    const Values values = values_for(call.parameters, listed.keys_only);
+    const ItemStyle style = item_style(call, listed.keys_only);
     std::size_t count = 0;
     for (; count < keys.size() && json.size() < page_bytes_max; ++count)
-        write(json, *keys[count], values);
+        write(json, *keys[count], style);
     std::string next;
     if (count < keys.size()) {
         next = place_at(listed.revision, keys[count - 1]->key);
@@ -185,8 +186,8 @@ void read_listed(const CallPtr& call, const core::ReadOptions& options, const Li
 
 }  // namespace
 
-void write_listed_item(JsonWriter& json, const KeyValue& value, Values values) {
-    write_item_members(json.open('{'), value, values);
+void write_listed_item(JsonWriter& json, const KeyValue& value, const ItemStyle& style) {
+    write_item_members(json.open('{'), value, style);
     json.number("size", value.value.size()).close('}');
 }
 

@@ -33,10 +33,20 @@ Response key_response(const Call& call, const statemachine::Ptr<statemachine::Ke
 // A GET as of a revision that is yet to come.
 Problem in_the_future(statemachine::Revision asked, statemachine::Revision newest);
 
+// How a response shows its keys.
+struct ItemStyle {
+    Values values{};
+    std::optional<statemachine::TimeMs> ttl_clock{};  // A past value has no `expires_in`.
+};
+ItemStyle item_style(const Call& call, bool keys_only = false);
+
+void write_expiry(JsonWriter& json, const statemachine::KeyValue& value, const ItemStyle& style);
 // A key as lists show it: the members, or the object that has them.
-void write_item_members(JsonWriter& json, const statemachine::KeyValue& value, Values values);
+void write_item_members(JsonWriter& json, const statemachine::KeyValue& value,
+                        const ItemStyle& style);
 // As a list has it: with its size.
-void write_listed_item(JsonWriter& json, const statemachine::KeyValue& value, Values values);
-void write_item(JsonWriter& json, const statemachine::KeyValue& value, Values values);
+void write_listed_item(JsonWriter& json, const statemachine::KeyValue& value,
+                       const ItemStyle& style);
+void write_item(JsonWriter& json, const statemachine::KeyValue& value, const ItemStyle& style);
 
 }  // namespace gavel::api

@@ -257,7 +257,7 @@ private:
     }
 
     Result<Operation, Problem> read_put(const JsonFields& fields, const std::string& key) const {
-        static_assert(fields_of<statemachine::PutOperation> == 6);
+        static_assert(fields_of<statemachine::PutOperation> == 7);
         statemachine::PutOperation put{.key = key};
         Value value;
         const BodyField table[] = {
@@ -266,8 +266,12 @@ private:
             {"content_type", as::Any{}},
             {"encoding", as::Any{}},
             {"session", as::Session{put.session}},
+            {"ttl", as::Duration{put.ttl, std::chrono::milliseconds(statemachine::key_ttl_ms_min),
+                                 std::chrono::milliseconds(statemachine::key_ttl_ms_max)}},
         };
         if (auto problem = read_fields(fields, table, in_table_order)) return *std::move(problem);
+        if (put.ttl != 0 && put.session != 0)
+            return bad_field("ttl", "cannot be combined with session");
         put.value = std::move(value.bytes);
         put.content_type = std::move(value.content_type);
         // The string "1.10" must not become a number because its key has a JSON type.

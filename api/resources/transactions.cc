@@ -26,10 +26,10 @@ bool only_gets(const std::vector<statemachine::Operation>& branch) {
 }
 
 void write_got(JsonWriter& json, const std::string& key, std::uint64_t revision,
-               const Ptr<KeyValue>& value, Values values) {
+               const Ptr<KeyValue>& value, const ItemStyle& style) {
     json.open('{').flag("exists", revision != 0);
     if (value != nullptr) {
-        write_item_members(json, *value, values);
+        write_item_members(json, *value, style);
     } else {
         json.text("key", key);
         // Of a repeat: there was a value, and another one has taken its place.
@@ -71,7 +71,7 @@ Response transacted(const Call& call, const TransactionOutline& asked,
             case Transacted::Result::Kind::got:
                 json.key("get");
                 write_got(json, keys[i], number, got != executed.got.end() ? *got++ : nullptr,
-                          values_for(call.parameters));
+                          item_style(call));
                 break;
         }
         json.close('}');

@@ -53,17 +53,19 @@ void write_note(JsonWriter& json, const auto& note) {
 
 void write_body(JsonWriter& json, const KeyPutEvent& put, Values values) {
     static_assert(fields_of<KeyPutEvent> == 1);
-    static_assert(fields_of<statemachine::KeyValue> == 14);
+    static_assert(fields_of<statemachine::KeyValue> == 16);
     json.text("key", put.value->key);
     write_value(json, *put.value, values);
     json.text("content_type", put.value->content_type).number("version", put.value->version);
     if (put.value->session != 0) json.text("session", session_id(put.value->session));
+    write_ttl(json, *put.value);
     write_note(json, *put.value);
 }
 
 void write_body(JsonWriter& json, const KeyDeletedEvent& deleted) {
-    static_assert(fields_of<KeyDeletedEvent> == 2);
+    static_assert(fields_of<KeyDeletedEvent> == 3);
     json.text("key", deleted.key);
+    if (deleted.is_expiry) json.flag("expired", true);
 }
 
 void write_body(JsonWriter& json, const LockEvent& lock) {
@@ -110,6 +112,10 @@ void write_rest(JsonWriter& json, const statemachine::Event& event, Values value
 
 void write_identity(JsonWriter& json, std::string_view identity) {
     if (!identity.empty()) json.text("identity", identity);
+}
+
+void write_ttl(JsonWriter& json, const statemachine::KeyValue& value) {
+    if (value.ttl != 0) json.text("ttl", format_duration(std::chrono::milliseconds(value.ttl)));
 }
 
 Values values_for(const Parameters& parameters, bool keys_only) {

@@ -28,6 +28,7 @@ void write_event(JsonWriter& json, const statemachine::Event& event, Values valu
 
 // Of a change; nothing where anonymous or the cluster made it.
 void write_identity(JsonWriter& json, std::string_view identity);
+void write_ttl(JsonWriter& json, const statemachine::KeyValue& value);
 
 // One event of a stream (WHATWG, server-sent events). `id` stands only on the last event of a
 // revision, so that a stream is never resumed in the middle of one.

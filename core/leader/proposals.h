@@ -44,6 +44,8 @@ public:
     void on_executed(const statemachine::RequestId& request) { taken_.erase(request); }
     // The origins of the dropped commands send them again to the next leader.
     void clear();
+    // Later commands are stamped with this time until a tick passes it.
+    void set_time(paxos::Tick now) { now_ = now; }
     void bound_open_bytes(std::size_t bytes) { open_bytes_max_ = bytes; }
 
     bool empty() const { return queue_.empty(); }
@@ -71,6 +73,7 @@ private:
 
     const Context& context_;
     ClusterClock& clock_;
+    paxos::Tick now_{};
     std::deque<Queued> queue_;
     std::size_t queue_bytes_ = 0;
     // These are queued or proposed, but not executed.

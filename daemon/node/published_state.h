@@ -49,6 +49,7 @@ public:
     PublishedNumber<std::uint64_t> applied;
     PublishedNumber<statemachine::FormatLevel> level;
     PublishedNumber<std::uint16_t> leader;
+    PublishedNumber<statemachine::TimeMs> ttl_clock;
     PublishedPointer<statemachine::Ptr<statemachine::AccessState>> access;
     std::atomic<bool> is_retired = false;
     PublishedNumber<bool> is_cut_off;

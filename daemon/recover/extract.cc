@@ -26,7 +26,7 @@ Result<std::size_t, ConfigError> extract_tree(const statemachine::Machine& state
         const std::string_view value = key->value.view();
         // Consul's clients mark a folder with an empty key that ends in a slash.
         const bool is_folder = key->key.ends_with('/') && value.empty();
-        if (key->session == 0 && !is_folder) files.emplace(key->key.substr(prefix.size()), value);
+        if (!is_temporary(*key) && !is_folder) files.emplace(key->key.substr(prefix.size()), value);
     }
     if (files.empty())
         return ConfigError{"the backup has no permanent keys under '" + prefix + "'"};

@@ -118,7 +118,7 @@ private:
 
     // A put that changes nothing creates no event, so it wakes no watcher.
     Judged put(const ConsulOperation& operation, const Ptr<KeyValue>& key, const KeyMarks& marks) {
-        if (key && key->marks == marks && key->value == operation.value && key->session == 0)
+        if (key && key->marks == marks && key->value == operation.value && !is_temporary(*key))
             return add_result(key);
         PutOperation write{operation.key,    operation.value, operation.content_type, 0,
                            operation.schema, operation.form};

@@ -18,6 +18,9 @@ using RecordKind = LogRecord::Kind;
 constexpr std::size_t record_number_bytes_max = 512;
 constexpr std::size_t record_bytes_min = 8;
 
+// A value without a TTL has no bytes for one.
+enum class ValuePresence : std::uint8_t { none, value, value_with_ttl };
+
 class RecordWriter {
 public:
     explicit RecordWriter(char* at) : at_(at) {}
@@ -30,9 +33,13 @@ public:
         number(text.size());
         at_ = std::ranges::copy(text, at_).out;
     }
-    bool presence(const std::optional<KeyView>& value) {
-        number(value.has_value());
-        return value.has_value();
+    void flags(bool low, bool high) { number((low ? 1U : 0U) | (high ? 2U : 0U)); }
+    ValuePresence presence(const std::optional<KeyView>& value) {
+        const ValuePresence kind = !value            ? ValuePresence::none
+                                   : value->ttl == 0 ? ValuePresence::value
+                                                     : ValuePresence::value_with_ttl;
+        number(kind);
+        return kind;
     }
     const char* end() const { return at_; }
 
@@ -57,9 +64,16 @@ public:
         text = rest().substr(0, size);
         at_ += size;
     }
-    bool presence(std::optional<KeyView>& value) {
-        if (up_to(1) == 1) value.emplace();
-        return value.has_value();
+    void flags(bool& low, bool& high) {
+        const std::uint64_t bits = up_to(3);
+        low = (bits & 1U) != 0;
+        high = (bits & 2U) != 0;
+    }
+    ValuePresence presence(std::optional<KeyView>& value) {
+        ValuePresence kind{};
+        number(kind, ValuePresence::value_with_ttl);
+        if (kind != ValuePresence::none) value.emplace();
+        return kind;
     }
     std::string_view rest() const { return {at_, end_}; }
 
@@ -75,8 +89,15 @@ private:
 };
 
 // The key is the name of the record.
-void visit_value_fields(auto& io, auto& value) {
-    static_assert(fields_of<KeyView> == 14 && fields_of<KeyMarks> == 3);
+void visit_value_fields(auto& io, auto& replaced) {
+    static_assert(fields_of<KeyView> == 16 && fields_of<KeyMarks> == 3);
+    const ValuePresence presence = io.presence(replaced);
+    if (!replaced) return;
+    auto& value = *replaced;
+    if (presence == ValuePresence::value_with_ttl) {
+        io.number(value.ttl, key_ttl_ms_max);
+        io.number(value.expires_at);
+    }
     io.number(value.created);
     io.number(value.modified);
     io.number(value.version);
@@ -98,7 +119,7 @@ void visit_value_fields(auto& io, auto& value) {
 void visit_record_fields(auto& io, auto& record) {
     io.text(record.name, key_name_bytes_max);
     io.number(record.kind, RecordKind::member);
-    io.number(record.is_unlisted);
+    io.flags(record.is_unlisted, record.is_expiry);
     io.number(record.position.revision);
     io.number(record.position.index);
     io.number(record.at);
@@ -113,7 +134,7 @@ void visit_record_fields(auto& io, auto& record) {
             io.number(record.version);
             [[fallthrough]];
         case RecordKind::put:
-            if (io.presence(record.replaced)) visit_value_fields(io, *record.replaced);
+            visit_value_fields(io, record.replaced);
             break;
         case RecordKind::lock:
             io.number(record.lock_change, LockEvent::Change::delay_ended);
@@ -144,10 +165,11 @@ struct EventToRecord {
     }
     void operator()(const KeyPutEvent& event) const { record.name = event.value->key; }
     void operator()(const KeyDeletedEvent& event) const {
-        static_assert(fields_of<KeyDeletedEvent> == 2);
+        static_assert(fields_of<KeyDeletedEvent> == 3);
         record.kind = RecordKind::deletion;
         record.name = event.key;
         record.version = event.version;
+        record.is_expiry = event.is_expiry;
         sign();
     }
     void operator()(const LockEvent& event) const {
@@ -180,7 +202,7 @@ EventBody body_of(const LogRecord& record, Ptr<KeyValue> written) {
     if (record.kind == RecordKind::put) return KeyPutEvent{std::move(written)};
     std::string name(record.name);
     if (record.kind == RecordKind::deletion)
-        return KeyDeletedEvent{std::move(name), record.version};
+        return KeyDeletedEvent{std::move(name), record.version, record.is_expiry};
     if (record.kind == RecordKind::lock) {
         return LockEvent{.lock = std::move(name),
                          .change = record.lock_change,
@@ -244,18 +266,20 @@ Ptr<KeyValue> replaced_value_of(const LogRecord& record) {
                  .deleted_before = value.deleted_before,
                  .schema = value.schema,
                  .identity = Bytes::common(value.identity),
-                 .marks = value.marks});
+                 .marks = value.marks,
+                 .ttl = value.ttl,
+                 .expires_at = value.expires_at});
 }
 
 Ptr<KeyDeletion> deletion_of(const LogRecord& record) {
-    return std::make_shared<const KeyDeletion>(
-        KeyDeletion{.key = std::string(record.name),
-                    .revision = record.position.revision,
-                    .version = record.version,
-                    .at = record.at,
-                    .author = std::string(record.author),
-                    .reason = std::string(record.reason),
-                    .identity = std::string(record.identity)});
+    return std::make_shared<const KeyDeletion>(KeyDeletion{.key = std::string(record.name),
+                                                           .revision = record.position.revision,
+                                                           .version = record.version,
+                                                           .at = record.at,
+                                                           .author = std::string(record.author),
+                                                           .reason = std::string(record.reason),
+                                                           .identity = std::string(record.identity),
+                                                           .is_expiry = record.is_expiry});
 }
 
 std::string_view encode(const LogRecord& record, std::string& buffer) {

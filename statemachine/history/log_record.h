@@ -40,6 +40,7 @@ struct LogRecord {
     std::string_view identity{};
 
     std::uint64_t version{};  // A deletion ended the value with this version.
+    bool is_expiry{};
 
     LockEvent::Change lock_change{};
     LockMode mode{};

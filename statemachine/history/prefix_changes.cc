@@ -13,7 +13,7 @@ constexpr std::size_t deletions_per_piece = 1'024;
 constexpr std::size_t deleted_bytes_per_piece = 2U << 20U;
 
 const KeyValue* unless_ephemeral(const KeyValue* value) {
-    return value != nullptr && value->session == 0 ? value : nullptr;
+    return value != nullptr && !is_temporary(*value) ? value : nullptr;
 }
 
 }  // namespace

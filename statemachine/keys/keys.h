@@ -14,6 +14,7 @@
 #include "statemachine/containers/name_index.h"
 #include "statemachine/containers/tally.h"
 #include "statemachine/history/history.h"
+#include "statemachine/keys/expiry_index.h"
 #include "statemachine/keys/packed_key.h"
 #include "statemachine/keys/past.h"
 #include "statemachine/keys/quotas.h"
@@ -67,6 +68,8 @@ public:
     Outcome remove(Step& step, const DeleteKey& command);
     Outcome remove_prefix(Step& step, const DeletePrefix& command);
     Outcome roll_back(Step& step, const RollBackPlan& plan, std::uint64_t judged);
+    // Deletes the keys whose TTLs have elapsed, as many as one command may.
+    void expire(Step& step);
     // The session has ended: its keys go or are released, at most so many of them. Gives them as
     // they were.
     std::vector<Ptr<KeyValue>> end_session(Step& step, const Session& session, std::size_t most);
@@ -92,6 +95,9 @@ public:
     std::size_t size() const { return keys_.size(); }
     std::uint64_t bytes() const { return tally_.all().bytes; }
     Use use_of(std::string_view prefix) const { return tally_.with_prefix(prefix); }
+    std::optional<TimeMs> next_ttl_end() const { return expiring_.next_end(); }
+    std::optional<DurationMs> shortest_ttl() const { return expiring_.shortest_ttl(); }
+    std::size_t expiring_count() const { return expiring_.size(); }
     std::size_t count_of(SessionId session) const;
     std::vector<std::string_view> names_of(SessionId session) const;
     const Limits& limits() const { return limits_; }
@@ -114,8 +120,10 @@ private:
     PackedKey* place_of(std::string_view key) const;  // Null: there is no such key.
     PackedKey* search(std::string_view key) const;    // The same, without the index.
     // `at` is its place_of().
-    void change(Step& step, PackedKey* at, const KeyChange& change);
+    void change(Step& step, PackedKey* at, const KeyChange& change, bool is_expiry = false);
     Ptr<KeyValue> with_preceding_deletion(const Step& step, const KeyChange& change) const;
+    PackedKey* insert(const KeyValue& value);
+    void erase(std::string_view key);
     void count(const KeyChange& change);
     void walk(std::string_view from, const Tally::Visit& visit) const;
     void join(const PackedKey& key);
@@ -135,6 +143,7 @@ private:
     // Of names and values together.
     Tally tally_{[this](std::string_view from, const Tally::Visit& visit) { walk(from, visit); }};
     std::map<SessionId, std::set<const PackedKey*, ByName>> ephemeral_;  // Held keys, too.
+    ExpiryIndex expiring_;
 };
 
 }  // namespace gavel::statemachine

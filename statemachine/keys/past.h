@@ -12,6 +12,9 @@ namespace gavel::statemachine {
 
 // Views of what keys were. Each is exact, or says that it is not known any more.
 
+// Returns whether the value ends with a session or a TTL. No rollback restores such a value.
+inline bool is_temporary(const KeyValue& value) { return value.session != 0 || value.ttl != 0; }
+
 // A key as of a revision.
 struct KeyAt {
     Ptr<KeyValue> value{};  // Null: it was not there, or that is not known.

@@ -41,7 +41,9 @@ bool is_same(const Ptr<KeyValue>& one, const Ptr<KeyValue>& other) {
 }
 
 // A key that is held counts, too: it could come back only without its holder.
-bool is_ephemeral(const Ptr<KeyValue>& value) { return value && value->tied_to() != 0; }
+bool is_ephemeral(const Ptr<KeyValue>& value) {
+    return value && (is_temporary(*value) || value->tied_to() != 0);
+}
 
 // Of the last change that a roll back could undo; 0: there is no such key.
 Revision lasting_revision(const Ptr<KeyValue>& value) {
@@ -277,7 +279,7 @@ private:
     bool is_heartbeat_since(const Name& one, Revision revision) const {
         const Ptr<KeyValue> oldest = timeline_.oldest_value(one);
         return level_ >= tree_level && lasting_revision(one.present) == 0 && oldest != nullptr &&
-               oldest->session != 0 && std::max(oldest->session, oldest->created) <= revision;
+               is_temporary(*oldest) && std::max(oldest->session, oldest->created) <= revision;
     }
 
     std::optional<RollBackRefused> change_since(const Name& one, Revision revision) const {
@@ -288,14 +290,14 @@ private:
         return refusal(Reason::changed, one.key);
     }
 
-    // Ephemeral keys live and end with their sessions, so their values need not be known.
-    bool belongs_to_session(const Name& one, const KeyAt& then) const {
+    // Temporary keys end by themselves, so their values need not be known.
+    bool is_left_alone(const Name& one, const KeyAt& then) const {
         if (is_ephemeral(one.present))
             return then.known || !level_1::needs_ephemeral_key_history(level_);
         if (then.known) return is_ephemeral(then.value);
         const Ptr<KeyValue> oldest = timeline_.oldest_value(one);
         return level_ >= one_holder_level && !one.present && oldest != nullptr &&
-               oldest->session != 0 && oldest->created <= command_.to;
+               is_temporary(*oldest) && oldest->created <= command_.to;
     }
 
     std::optional<RollBackRefused> plan_for(const Name& one) {
@@ -303,13 +305,13 @@ private:
             return changed;
         KeyAt then = timeline_.at(one, command_.to, level_);
         // A permanent key that has taken the name of an ephemeral one is new.
-        if (level_ >= tree_level && then.value && then.value->session != 0 &&
+        if (level_ >= tree_level && then.value && is_temporary(*then.value) &&
             lasting_revision(one.present) != 0) {
             then.value = nullptr;
         }
-        if (belongs_to_session(one, then)) {
+        if (is_left_alone(one, then)) {
             const bool hides_ordinary_value =
-                lasting_revision(then.value) != 0 && one.present->session != 0;
+                lasting_revision(then.value) != 0 && is_temporary(*one.present);
             if (hides_ordinary_value && level_ >= one_holder_level)
                 return refusal(Reason::ephemeral, one.key);
             if (skipped_.empty()) skipped_ = one.key;
@@ -347,7 +349,7 @@ private:
     TreeSize size_{};
     std::optional<RollBackRefused> refused_{};  // The first refusal decides.
     bool has_compared_{};
-    std::string skipped_{};  // This is the first key that belongs to a session.
+    std::string skipped_{};  // This is the first key that was left alone.
 };
 
 RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLevel level) const {

@@ -13,7 +13,7 @@ void PreparedRows::add(Row row) {
 
 void PreparedRows::add(const KeyView& key) {
     sums_.add(Table::keys, measure_row(key));
-    keys_.emplace_back(PackedKey::create(key.key))->set(key, Bytes(key.value), labels_);
+    keys_.push_back(PackedKey::create(key, Bytes(key.value), labels_));
 }
 
 void PreparedRows::drain(const std::function<void(Row)>& row) && {

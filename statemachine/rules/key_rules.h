@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -67,6 +68,18 @@ struct Rules<DeletePrefix> : ChangesOnlyKeys, UsesNoSession, HasReserve<KeyPool:
     }
     static std::uint64_t cost(const CostBasis& basis, const DeletePrefix& command) {
         return prefix_cost(basis, tree_of(command.key));
+    }
+};
+
+template <>
+struct Rules<ExpireKeys> : IsInternal, HasNoReserve {
+    static Outcome apply(Tables& tables, Step& step, const ExpireKeys&) {
+        tables.keys.expire(step);
+        return Done{};
+    }
+    static std::uint64_t cost(const CostBasis& basis, const ExpireKeys&) {
+        const Keys& keys = basis.tables.keys;
+        return name_cost * std::min(keys.expiring_count(), keys.limits().expired_per_command);
     }
 };
 

@@ -49,14 +49,14 @@ public:
 
     // The tree has a key that the command does not name.
     void add_other(Ptr<KeyValue> present) {
-        if (!prunes_ || present->tied_to() != 0) return;
+        if (!prunes_ || is_left_alone(*present)) return;
         ++counts.deleted;
         add({std::move(present), nullptr});
     }
 
     // `present` is null if the key does not exist.
     void add_put(Ptr<KeyValue> present, const PutOperation& put) {
-        if (present && present->tied_to() != 0) {
+        if (present && is_left_alone(*present)) {
             if (ephemeral.empty()) ephemeral = put.key;
             return;
         }
@@ -80,9 +80,13 @@ public:
     std::vector<KeyChange> changes{};
     TreeApplied counts{};
     TreeSize undo{};          // This is what a rollback would have to change.
-    std::string ephemeral{};  // This is the first key of the command that belongs to a session.
+    std::string ephemeral{};  // This is the first key of the command that has a session or a TTL.
 
 private:
+    static bool is_left_alone(const KeyValue& key) {
+        return is_temporary(key) || key.tied_to() != 0;
+    }
+
     void add(KeyChange change) {
         undo.add(change.key(), change.before ? change.before->value.size() : 0);
         changes.push_back(std::move(change));

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/leader/key_expiry.h"
 #include "proto/codec.h"
 #include "proto/levels.h"
 #include "statemachine/access/access_state.h"
@@ -222,6 +223,8 @@ std::uint64_t FakeGateway::applied() const {
     const std::lock_guard lock(mutex_);
     return machine_.revision();
 }
+
+statemachine::TimeMs FakeGateway::ttl_clock() const { return core::ttl_clock(machine_, now); }
 
 core::Gateway::Schemas FakeGateway::schemas() const {
     const std::lock_guard lock(mutex_);

@@ -54,6 +54,7 @@ public:
     statemachine::Ptr<core::Endpoints> endpoints() const override { return advertised; }
     bool is_cut_off() const override { return cut_off; }
     statemachine::TimeMs time() const override { return now; }
+    statemachine::TimeMs ttl_clock() const override;
     Schemas schemas() const override;
     statemachine::Ptr<statemachine::AccessState> access() const override;
 

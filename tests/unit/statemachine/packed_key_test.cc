@@ -28,9 +28,7 @@ KeyValue key_with_every_field() {
 }
 
 PackedKey::Owned pack(const KeyValue& value, LabelCache& labels) {
-    auto key = PackedKey::create(value.key);
-    key->set(key_view_of(value), value.value, labels);
-    return key;
+    return PackedKey::create(key_view_of(value), value.value, labels);
 }
 
 TEST(PackedKey, ReturnsEveryFieldAndSharesTheValue) {
@@ -44,10 +42,14 @@ TEST(PackedKey, ReturnsEveryFieldAndSharesTheValue) {
     EXPECT_EQ(key->bytes(), key_name_bytes_max + 5);
 }
 
-TEST(PackedKey, HasANameOfAnySize) {
+TEST(PackedKey, HasANameOfAnySizeWithAndWithoutATtl) {
+    LabelCache labels;
     for (std::string name; name.size() <= key_name_bytes_max;
-         name += static_cast<char>(name.size()))
-        ASSERT_EQ(PackedKey::create(name)->name(), name);
+         name += static_cast<char>(name.size())) {
+        for (const KeyValue& value :
+             {KeyValue{.key = name}, KeyValue{.key = name, .ttl = 8, .expires_at = 9}})
+            ASSERT_EQ(*pack(value, labels)->copy(), value);
+    }
 }
 
 // The changed labels map to the same entry of the cache.
