@@ -46,6 +46,7 @@ public:
     Outcome acquire(Step& step, const AcquireLocks& command, std::string_view idempotency_key);
     Outcome release(Step& step, const ReleaseLock& command);
     Outcome leave_queue(Step& step, const LeaveQueue& command);
+    Outcome forget_job(Step& step, const ForgetJob& command);
     void end_delay(Step& step, const EndLockDelay& command);
     // See Session::dismissed. Others move up by hand_on() with the names added to `touched`.
     void dismiss(Step& step, SessionId session, const std::string& author,

@@ -125,6 +125,12 @@ void Locks::dismiss(Step& step, SessionId session, const std::string& author,
     leave_queues(step, session, touched);
 }
 
+Outcome Locks::forget_job(Step& step, const ForgetJob& command) {
+    Outcome outcome = jobs_.forget(step, command);
+    if (std::holds_alternative<Done>(outcome)) activity_.record(step.revision, command.lock, 0);
+    return outcome;
+}
+
 Outcome Locks::leave_queue(Step& step, const LeaveQueue& command) {
     if (!sessions_.contains(command.session)) return SessionNotFound{command.session};
     const auto at = locks_.find(command.name);

@@ -145,7 +145,7 @@ struct Rules<ReleaseLock> : UsesNoSession, AcquiresNoLock, IsCheap {
 template <>
 struct Rules<ForgetJob> : UsesNoSession, AcquiresNoLock, HasReserve<KeyPool::deletes> {
     static Outcome apply(Tables& tables, Step& step, const ForgetJob& command) {
-        return tables.jobs.forget(step, command);
+        return tables.locks.forget_job(step, command);
     }
     static void permissions(const PermissionSink& need, const ForgetJob& command) {
         need.lock(verb::break_lock, command.lock);
