@@ -227,6 +227,10 @@ struct AccessModel::Authoriser {
         return (owns(whose) && has_it) || (acquires(release.name) && uses(whose));
     }
 
+    bool operator()(const ForgetJob& job) const {
+        return actor.may(Realm::locks, verb::break_lock, job.lock);
+    }
+
     bool operator()(const ChangeMembers& command) const {
         if (!actor.who.first.empty()) return actor.may(Realm::members, verb::write, "");
         const TokenRecord& invitation = access_model.tables().tokens.at(caller.token);
@@ -237,6 +241,7 @@ struct AccessModel::Authoriser {
     }
     bool operator()(const ChangeAccess& command) const {
         if (std::holds_alternative<SignIn>(command.change) ||
+            std::holds_alternative<WithdrawPerson>(command.change) ||
             std::holds_alternative<RotateToken>(command.change) ||
             std::holds_alternative<RemoveOwnToken>(command.change)) {
             return true;
@@ -256,7 +261,7 @@ struct AccessModel::Authoriser {
     bool operator()(const ErasePast&) const { return actor.is_operator; }
     bool operator()(const ResumeLocks&) const { return actor.is_operator; }
     template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
-                    EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses>
+                    EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses, ExpireKeys>
                   Own>
     bool operator()(const Own&) const {
         return true;
@@ -371,6 +376,8 @@ void AccessModel::record_change(const Entry& entry, const AccessChanged& outcome
         record_issuer(removed->name, nullptr);
     } else if (const auto* sign_in = std::get_if<SignIn>(&command.change)) {
         record_sign_in(*sign_in, outcome);
+    } else if (const auto* withdrawal = std::get_if<WithdrawPerson>(&command.change)) {
+        record_withdrawal(*withdrawal);
     } else if (const auto* rotation = std::get_if<RotateToken>(&command.change)) {
         expect(entry.caller.by == Caller::By::token, "only a presented token is rotated");
         record_rotation(*rotation, entry.caller.token);
@@ -416,7 +423,7 @@ void AccessModel::withdraw_grants(const Issuer& before, const Issuer* after) {
                               before.audience == after->audience &&
                               before.name_claim == after->name_claim;
     for (auto [name, person] : std::map(tables.people)) {
-        if (person.issuer != before.name) continue;
+        if (person.issuer != before.name || (keeps_people && person.grants.empty())) continue;
         std::erase_if(person.grants, [&](const PolicyGrant& grant) {
             return !keeps_people || std::ranges::count(after->grants, grant) == 0;
         });
@@ -436,7 +443,27 @@ void AccessModel::record_person(const SignIn& change) {
     PersonRecord person{change.origin.issuer, change.origin.subject};
     for (const std::uint64_t position : change.grants)
         person.grants.push_back(tables.issuers.at(person.issuer).grants.at(position));
+    person.issued_at = std::max(change.issued_at, is_new ? 0 : known->second.issued_at);
+    expect(is_new || !known->second.grants.empty() || change.issued_at >= known->second.issued_at,
+           "an older JWT does not undo a withdrawal");
     tables.set_person(change.identity, person);
+}
+
+void AccessModel::record_withdrawal(const WithdrawPerson& change) {
+    Tables& tables = amend();
+    const auto issuer = tables.issuers.find(change.origin.issuer);
+    expect(issuer != tables.issuers.end() && issuer->second.revision == change.issuer_revision,
+           "a withdrawal was verified against the current issuer");
+    for (const auto& [name, person] : std::map(tables.people)) {
+        if (person.issuer != change.origin.issuer || person.subject != change.origin.subject ||
+            change.issued_at < person.issued_at) {
+            continue;
+        }
+        tables.set_person(name, {person.issuer, person.subject, {}, change.issued_at});
+        std::erase_if(tables.tokens,
+                      [&name](const auto& token) { return token.second.made.identity == name; });
+        reached_.count("person withdrawn");
+    }
 }
 
 void AccessModel::record_sign_in(const SignIn& change, const AccessChanged& outcome) {

@@ -61,6 +61,7 @@ private:
         std::string issuer{};
         std::string subject{};
         std::vector<statemachine::PolicyGrant> grants{};
+        statemachine::TimeMs issued_at{};
     };
     struct Tables {
         std::map<std::string, statemachine::Policy> policies{};
@@ -93,6 +94,7 @@ private:
     void record_issuer(const std::string& name, const statemachine::Issuer* issuer);
     void withdraw_grants(const statemachine::Issuer& before, const statemachine::Issuer* after);
     void record_person(const statemachine::SignIn& change);
+    void record_withdrawal(const statemachine::WithdrawPerson& change);
     void record_sign_in(const statemachine::SignIn& change,
                         const statemachine::AccessChanged& outcome);
     void record_revocation(statemachine::TokenId id, const statemachine::AccessChanged& outcome);

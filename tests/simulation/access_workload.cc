@@ -84,6 +84,12 @@ void AccessWorkload::act_on_people(Member& member) {
     change.origin.issuer = "sso";
     change.issuer_revision = tables_->issuers.at("sso")->revision;
     change.grants = {prng_.below(2)};
+    const std::uint64_t age = prng_.below(3);
+    change.issued_at = static_cast<TimeMs>(3 + world_.schedule().now() / second - age);
+    if (prng_.chance(25)) {
+        const WithdrawPerson withdrawal{change.origin, change.issuer_revision, change.issued_at};
+        return submit(member, ChangeAccess{withdrawal}, {});
+    }
     submit(member, ChangeAccess{change}, {});
 }
 
@@ -220,9 +226,13 @@ Command AccessWorkload::work(SessionId session) {
     if (dice < 8) {
         return AcquireLocks{.session = session, .locks = {{"w/0"}, {"w/1"}}, .wait = 3'000};
     }
+    const bool has_jobs = world_.observer().machine().globals().level >= job_level;
     if (dice < 45 || dice >= 90) {
-        return AcquireLock{.name = thing, .session = session, .wait = 3'000, .ttl = ttl};
+        AcquireLock acquire{.name = thing, .session = session, .wait = 3'000, .ttl = ttl};
+        if (has_jobs && prng_.chance(30)) acquire.details.run = {.every = 4'000, .attempts = 2};
+        return acquire;
     }
+    if (dice < 48 && has_jobs) return ForgetJob{thing};
     if (dice < 60) return ReleaseLock{.name = thing, .session = session};
     if (dice < 64 && session != 0) return EndSession{session};
     if (dice < 70 && has_tenant_level_) {

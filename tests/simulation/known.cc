@@ -25,7 +25,8 @@ std::string name_of_member(statemachine::MemberNumber member) {
     return "member " + std::to_string(member);
 }
 std::uint64_t value_of(const KeyValue& value) {
-    return hash64(value.value.view(), hash64(value.content_type, value.version));
+    return hash64(value.value.view(), hash64(value.content_type, value.version)) +
+           static_cast<std::uint64_t>(value.ttl);
 }
 std::uint64_t value_of(Role role) { return role == Role::voter ? 1 : 2; }
 

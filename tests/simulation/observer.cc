@@ -268,6 +268,7 @@ void Observer::execute(Slot slot, const statemachine::Entry& entry) {
     tell(slot.number, entry, applied);
     writes_.check(entry, applied);
     consul_.check(entry, applied);
+    ttls_.check(entry, applied);
     rules_.check(entry, applied);
     learn(applied.events);
     archive_.note(applied);
@@ -286,7 +287,7 @@ void Observer::tell(Revision slot, const statemachine::Entry& entry,
         "RollBack",      "SetQuota",      "SetSchema",    "ExpireSessions", "RaiseLevel",
         "ChangeAccess",  "NoteTokenUses", "ErasePast",    "ConsulTransact", "EndKeyDelays",
         "ResumeLocks",   "StagePuts",     "DiscardPuts",  "ApplyTree",      "SetTag",
-        "RemoveTag"};
+        "RemoveTag",     "ForgetJob",     "ExpireKeys"};
     static_assert(commands.size() == std::variant_size_v<statemachine::Command>,
                   "every command needs a name");
 
@@ -530,6 +531,7 @@ void Observer::on_answer(MemberId by, const core::Executed& answer) const {
     using namespace statemachine;
     const bool of_a_wait = std::holds_alternative<LockGranted>(answer.outcome) ||
                            std::holds_alternative<LockHeld>(answer.outcome) ||
+                           std::holds_alternative<RunRefused>(answer.outcome) ||
                            std::holds_alternative<SessionNotFound>(answer.outcome);
     if (of_a_wait) return;
     if (answer.over) return;  // The client who knows what it was holds that to be true.
@@ -582,8 +584,10 @@ std::string Observer::text_of(const statemachine::Change& change) {
             text += "put " + put->value->key + '=';
             text += put->value->value.view();
             text += " v" + std::to_string(put->value->version);
+            if (put->value->ttl != 0) text += " ttl " + std::to_string(put->value->ttl);
         } else if (const auto* gone = std::get_if<statemachine::KeyDeletedEvent>(&event.body)) {
             text += "deleted " + gone->key + " v" + std::to_string(gone->version);
+            if (gone->is_expiry) text += " expired";
         } else if (const auto* member = std::get_if<statemachine::MemberEvent>(&event.body)) {
             text += "member " + std::to_string(member->member) + ' ' + member->name + ' ' +
                     std::to_string(static_cast<int>(member->change)) + ' ' +

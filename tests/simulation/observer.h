@@ -22,6 +22,7 @@
 #include "tests/simulation/settings.h"
 #include "tests/simulation/slots.h"
 #include "tests/simulation/state_rules.h"
+#include "tests/simulation/ttl_model.h"
 #include "tests/simulation/write_ledger.h"
 
 namespace gavel::simulation {
@@ -114,6 +115,7 @@ public:
         return changes_.upper_bound(revision) == changes_.end();
     }
     const AccessModel& access_model() const { return rules_.access_model(); }
+    const JobModel& job_model() const { return rules_.job_model(); }
     const Archive& archive() const { return archive_; }
     const WriteLedger& writes() const { return writes_; }
     const ConsulModel& consul() const { return consul_; }
@@ -197,6 +199,7 @@ private:
     Levels levels_{settings_, schedule_, reached_};
     WriteLedger writes_{machine_, reached_};
     ConsulModel consul_{machine_, settings_, schedule_, reached_};
+    TtlModel ttls_{machine_, settings_, schedule_, reached_};
 };
 
 }  // namespace gavel::simulation

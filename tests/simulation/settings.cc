@@ -259,6 +259,19 @@ void set_shortages(Settings& settings) {
     settings.pending_records_max = prng.between(16, 128);
 }
 
+// Runs of jobs and keys with TTLs, often under limits so low that records are discarded and an
+// expiry takes several commands. These draws have their own generator, too.
+void set_jobs_and_ttls(Settings& settings) {
+    Prng prng(settings.seed ^ 0x6a6f'6273ULL);
+    auto& limits = settings.state_limits;
+    if (prng.chance(50)) settings.job_hosts = prng.between(2, 6);
+    if (prng.chance(50)) limits.runs_per_job = prng.between(4, 10);
+    if (prng.chance(30)) limits.runs = prng.between(8, 24);
+    if (prng.chance(20)) limits.jobs = 3;
+    if (prng.chance(50)) settings.ttl_put_every = prng.between(40, 500) * millisecond;
+    if (prng.chance(60)) limits.expired_per_command = prng.between(1, 4);
+}
+
 void set_clients(Settings& settings, Prng& prng) {
     settings.clients = prng.between(2, 10);
     if (prng.chance(20)) settings.clients = prng.between(10, 30);
@@ -302,6 +315,7 @@ Settings Settings::of_seed(std::uint64_t seed) {
     set_idempotency(settings);
     set_consul(settings);
     set_shortages(settings);
+    set_jobs_and_ttls(settings);
     return settings;
 }
 

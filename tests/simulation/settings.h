@@ -114,6 +114,7 @@ struct Settings {
     std::uint64_t bulk_largest_percent{};
     std::uint64_t clients{};
     std::uint64_t consul_clients{};
+    std::uint64_t job_hosts{};
     std::uint64_t duplicated_percent{};  // Of keyed requests: a delayed copy reaches some member.
     std::uint64_t watchers{};
     std::uint64_t looks_back_percent{};  // Of what clients do: reads in the past, roll backs.
@@ -122,6 +123,7 @@ struct Settings {
     Time crowd_every{};    // Of clients that vanish at once.
     Time squeeze_every{};  // Of what a tenant does under quotas that are tight.
     Time access_every{};   // Of what AccessWorkload does.
+    Time ttl_put_every{};  // This is the pace of TtlWorkload.
     Time think{};
     Time request_timeout{};
     std::uint64_t session_ttl_ms{};

@@ -17,6 +17,7 @@ void StateRules::check(const statemachine::Entry& entry, const statemachine::App
     room_.check(entry, applied);
     access_model_.check(entry, applied);
     limit_model_.check(entry, applied);
+    job_model_.check(entry, applied);
     turns_.check(entry, applied);
     access_model_.forget_ended_waits();
     check_schema(entry, applied);

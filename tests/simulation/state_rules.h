@@ -5,6 +5,7 @@
 
 #include "statemachine/machine.h"
 #include "tests/simulation/access_model.h"
+#include "tests/simulation/job_model.h"
 #include "tests/simulation/limit_model.h"
 #include "tests/simulation/reached.h"
 #include "tests/simulation/room.h"
@@ -13,9 +14,9 @@
 namespace gavel::simulation {
 
 // What must hold of each command that is executed: of locks (Turns), quotas (Room), access
-// (AccessModel), limits (LimitModel), sessions, ephemeral keys and schemas. What it compares with
-// it keeps itself, by what commands ask and events tell, and takes from no index of the state
-// machine's where it can be wrong with that.
+// (AccessModel), limits (LimitModel), runs (JobModel), sessions, ephemeral keys and schemas. What
+// it compares with it keeps itself, by what commands ask and events tell, and takes from no index
+// of the state machine's where it can be wrong with that.
 class StateRules {
 public:
     // Both must outlive it.
@@ -25,12 +26,14 @@ public:
           room_(machine, reached),
           access_model_(machine, reached),
           limit_model_(machine, reached),
-          turns_(machine, reached, &access_model_) {}
+          job_model_(machine, reached),
+          turns_(machine, reached, &access_model_, &job_model_) {}
 
     // The machine has just executed the entry.
     void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
 
     const AccessModel& access_model() const { return access_model_; }
+    const JobModel& job_model() const { return job_model_; }
     // That session was granted the lock with that token by then, and had it still.
     bool was_held(const std::string& lock, statemachine::Token token,
                   statemachine::SessionId session, statemachine::Revision at) const {
@@ -57,6 +60,7 @@ private:
     Room room_;
     AccessModel access_model_;
     LimitModel limit_model_;
+    JobModel job_model_;
     Turns turns_;
     std::map<std::string, statemachine::Revision> schemas_;     // By prefix, as commands set them.
     std::map<std::string, statemachine::SessionId> ephemeral_;  // Keys, and whose they are.

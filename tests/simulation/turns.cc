@@ -85,7 +85,10 @@ void Turns::lose_the_ended(const Command& command) {
             const bool has_no_right =
                 ends_rights && !access_model_->may_wait(name, waiting.session);
             const auto session = machine_.session(waiting.session);
-            if (has_no_right || session == nullptr || session->dismissed != 0)
+            const bool is_turned_away =
+                job_model_ != nullptr &&
+                job_model_->was_turned_away(name, waiting.session, machine_.revision());
+            if (has_no_right || is_turned_away || session == nullptr || session->dismissed != 0)
                 places.push_back(place);
         }
     }

@@ -10,6 +10,7 @@
 
 #include "statemachine/machine.h"
 #include "tests/simulation/access_model.h"
+#include "tests/simulation/job_model.h"
 #include "tests/simulation/reached.h"
 
 namespace gavel::simulation {
@@ -22,8 +23,11 @@ class Turns {
 public:
     // All must outlive it. Without a model everybody may wait.
     Turns(const statemachine::Machine& machine, Reached& reached,
-          const AccessModel* access_model = nullptr)
-        : machine_(machine), reached_(reached), access_model_(access_model) {}
+          const AccessModel* access_model = nullptr, const JobModel* job_model = nullptr)
+        : machine_(machine),
+          reached_(reached),
+          access_model_(access_model),
+          job_model_(job_model) {}
 
     // The machine has just executed the entry.
     void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
@@ -99,6 +103,7 @@ private:
     const statemachine::Machine& machine_;
     Reached& reached_;
     const AccessModel* access_model_;
+    const JobModel* job_model_;
     std::map<std::string, Lock> locks_;
     std::map<statemachine::Revision, std::set<std::string>> waits_;  // By place, the locks.
     std::map<statemachine::SessionId, statemachine::DurationMs> lock_delays_;

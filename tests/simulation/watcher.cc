@@ -22,6 +22,8 @@ core::WatchSnapshot::PieceLimits piece_limits(const Settings& settings) {
 
 const char* kind_of(const statemachine::EventBody& body) {
     if (std::holds_alternative<statemachine::MemberEvent>(body)) return "member watched";
+    const auto* deleted = std::get_if<statemachine::KeyDeletedEvent>(&body);
+    if (deleted != nullptr && deleted->is_expiry) return "expiry watched";
     return std::holds_alternative<statemachine::LockEvent>(body) ? "lock watched" : "key watched";
 }
 

@@ -44,6 +44,9 @@ World::World(const Settings& settings, Trace& trace)
     for (std::uint64_t i = 1; i <= settings.consul_clients; ++i) {
         consul_clients_.push_back(std::make_unique<ConsulClient>(*this, i));
     }
+    for (std::uint64_t i = 1; i <= settings.job_hosts; ++i) {
+        job_hosts_.push_back(std::make_unique<JobHost>(*this, i));
+    }
     for (std::uint64_t i = 1; i <= settings.watchers; ++i) {
         watchers_.push_back(std::make_unique<Watcher>(*this, i));
     }
@@ -56,9 +59,11 @@ void World::run() {
     }
     for (auto& client : clients_) client->start();
     for (auto& client : consul_clients_) client->start();
+    for (auto& host : job_hosts_) host->start();
     for (auto& watcher : watchers_) watcher->attach();
     tenant_.start();
     access_workload_.start();
+    ttl_workload_.start();
     begin_troubles();
     run_until(settings_.chaos);
 

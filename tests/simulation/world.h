@@ -17,6 +17,7 @@
 #include "tests/simulation/fault_trials.h"
 #include "tests/simulation/handshakes.h"
 #include "tests/simulation/histories.h"
+#include "tests/simulation/job_host.h"
 #include "tests/simulation/member.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/observer.h"
@@ -24,6 +25,7 @@
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/settings.h"
 #include "tests/simulation/tenant.h"
+#include "tests/simulation/ttl_workload.h"
 #include "tests/simulation/watcher.h"
 
 namespace gavel::simulation {
@@ -131,11 +133,13 @@ private:
     std::vector<std::unique_ptr<Member>> members_;
     std::vector<std::unique_ptr<Client>> clients_;
     std::vector<std::unique_ptr<ConsulClient>> consul_clients_;
+    std::vector<std::unique_ptr<JobHost>> job_hosts_;
     std::vector<std::unique_ptr<Watcher>> watchers_;
     Bulk bulk_{*this};
     Crowd crowd_{*this};
     Tenant tenant_{*this};
     AccessWorkload access_workload_{*this};
+    TtlWorkload ttl_workload_{*this};
     FaultTrials fault_trials_{*this};
     std::map<std::string, statemachine::Token> tokens_;
     std::uint64_t newcomers_ = 0;

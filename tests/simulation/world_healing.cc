@@ -189,7 +189,8 @@ void World::demand_agreement() {
     const auto settled = [&] {
         return state.sessions().empty() && state.ending_sessions().empty() &&
                state.globals().epochs.size() == 1 && !waits_for_a_vote() &&
-               !is_finalisation_pending() && !ages_stand_still() && !state.access()->next_expiry;
+               !is_finalisation_pending() && !ages_stand_still() && !state.access()->next_expiry &&
+               state.expiring_key_count() == 0;
     };
     while (schedule_.now() < deadline && (!all_agree() || !settled() || !disks_are_normal())) {
         run_until(schedule_.now() + 100 * millisecond);
@@ -205,6 +206,7 @@ void World::demand_agreement() {
     expect(!ages_stand_still(), "healed, things age by the leader's clock");
     expect(!waits_for_a_vote(), "healed, a newcomer that is to vote does");
     expect(!state.access()->next_expiry, "healed, tokens expire though nobody writes");
+    expect(state.expiring_key_count() == 0, "healed, keys expire though nobody writes");
     expect(state.sessions().empty(), "healed, sessions lapse that nobody keeps");
     expect(state.ending_sessions().empty(), "healed, what ended sessions held is free");
     expect(state.globals().epochs.size() == 1, "healed, a change of members comes to govern");
