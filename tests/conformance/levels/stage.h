@@ -60,7 +60,7 @@ inline constexpr auto timed_limits =
          {"idempotency_least_ms", &Limits::idempotency_least_ms}});
 inline constexpr std::size_t access_limits = 4;
 inline constexpr std::size_t sequence_limits = 8;
-inline constexpr std::size_t log_limits = 10;
+inline constexpr std::size_t log_limits = 14;
 static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits +
                                      sequence_limits + log_limits),
               "a new limit needs its name here");
@@ -111,6 +111,10 @@ void for_each_log_limit(Visit visit) {
         visit("tagged_bytes", &Of::tagged_bytes);
         visit("staged_bytes", &Of::staged_bytes);
         visit("staged_ms", &Of::staged_ms);
+        visit("jobs", &Of::jobs);
+        visit("runs", &Of::runs);
+        visit("runs_per_job", &Of::runs_per_job);
+        visit("expired_per_command", &Of::expired_per_command);
     }
 }
 

@@ -37,7 +37,9 @@ SharedKey any_key(Prng& prng) {
                  .reason = text(statemachine::label_bytes_max),
                  .deleted_before = number(),
                  .schema = number(),
-                 .identity = text(statemachine::access_name_bytes_max)});
+                 .identity = text(statemachine::access_name_bytes_max),
+                 .ttl = static_cast<std::int64_t>(number() % statemachine::key_ttl_ms_max),
+                 .expires_at = static_cast<std::int64_t>(number() >> 1U)});
 }
 
 TEST(KeyViewCodec, ReadsEveryKeyThatIsWrittenWithTheHashOfItsRow) {

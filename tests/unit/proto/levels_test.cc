@@ -55,6 +55,14 @@ TEST(CodecAtLevelEight, RejectsTheAdditionsOfLevelNine) {
         ApplyTree{},
         SetTag{},
         RemoveTag{},
+        AcquireLock{.name = "l", .details = {.run = RunTerms{.label = "v1", .attempts = 1}}},
+        ReleaseLock{.name = "l", .exit_code = 0},
+        ReleaseLock{.name = "l", .was_not_started = true},
+        ForgetJob{"l"},
+        PutKey{.key = "k", .ttl = 1'000},
+        Transact{.otherwise = {PutOperation{.key = "k", .ttl = 1'000}}},
+        ExpireKeys{},
+        ChangeAccess{WithdrawPerson{{"ci", "job", digest}, 1, 2}},
         EndSession{1, Intervention{}},
         ChangeAccess{.change = RemoveIdentity{"i"}, .intervention = {.author = "ann"}},
         ChangeAccess{SignIn{1, digest, "i", {"ci", "job", digest}, 1, false, true}},
@@ -82,6 +90,35 @@ TEST(CodecAtLevelEight, RejectsTheAdditionsOfLevelNine) {
         EXPECT_FALSE(decode_entry(bytes, 8));
         EXPECT_EQ(decode_entry(bytes, 9).value(), entry);
     }
+}
+
+TEST(CodecAtLevelNine, RejectsInvalidRunsAndTtls) {
+    const auto run = [](RunTerms terms, LockMode mode = LockMode::exclusive) {
+        return AcquireLock{.name = "l", .details = {.run = std::move(terms)}, .mode = mode};
+    };
+    const auto is_decoded = [](const Command& command) {
+        return decode_entry(encode(Entry{.command = command}), 9).has_value();
+    };
+    const std::string longest(run_label_bytes_max, 'v');
+    EXPECT_TRUE(
+        is_decoded(run({longest, job_period_ms_max, job_period_ms_max - 1, run_attempts_max})));
+    const std::vector<Command> commands{
+        run({"", 0, 0, 1}),
+        run({longest + 'v', 0, 0, 1}),
+        run({"v", 0, 0, 0}),
+        run({"v", 0, 0, run_attempts_max + 1}),
+        run({"v", 0, 1'000, 1}),
+        run({"", job_period_ms_min - 1, 0, 1}),
+        run({"", job_period_ms_max + 1, 0, 1}),
+        run({"", 1'000, 1'000, 1}),
+        run({"v", 0, 0, 1}, LockMode::shared),
+        ReleaseLock{.name = "l", .exit_code = exit_code_max + 1},
+        PutKey{.key = "k", .ttl = key_ttl_ms_max + 1},
+        PutKey{.key = "k", .session = 1, .ttl = 1'000},
+        Transact{.then = {PutOperation{.key = "k", .session = 1, .ttl = 1'000}}},
+        StagePuts{"k/", {{.key = "k/a", .ttl = 1'000}}},
+        ApplyTree{.prefix = "k/", .puts = {{.key = "k/a", .ttl = 1'000}}}};
+    for (std::size_t i = 0; i < commands.size(); ++i) EXPECT_FALSE(is_decoded(commands[i])) << i;
 }
 
 TEST(Codec, RejectsAnUnsupportedLevel) {

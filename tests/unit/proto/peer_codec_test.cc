@@ -159,7 +159,7 @@ TEST(PeerCodec, RefusesASnapshotThatNobodyWouldSend) {
     };
     EXPECT_FALSE(refused(behind("r"))) << "older members begin with all holders again";
     EXPECT_TRUE(refused(behind("s"))) << "a row that is there already";
-    EXPECT_TRUE(refused(chunk({{{Table{20}, "k"}, "row"}}))) << "an unknown table";
+    EXPECT_TRUE(refused(chunk({{{Table{22}, "k"}, "row"}}))) << "an unknown table";
     EXPECT_TRUE(refused(chunk({{{Table::keys, long_key}, "row"}})));
     EXPECT_FALSE(refused(chunk({{key, std::string(snapshot_row_bytes_max, 'r')}})));
     EXPECT_TRUE(refused(chunk({{key, std::string(snapshot_row_bytes_max + 1, 'r')}})));

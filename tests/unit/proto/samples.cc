@@ -94,6 +94,8 @@ Issuer issuer_sample() {
             3};
 }
 
+RunTerms run_terms_sample() { return {"v1", 60'000, 5'000, 3}; }
+
 SignInOrigin origin_sample() { return {"k8s", "subject", std::string(32, 'j')}; }
 
 }  // namespace
@@ -239,6 +241,16 @@ std::vector<Command> command_samples() {
         ApplyTree{"a/", {4}, {{"a/k", "v"}}, true, 0, "ann", Guard{"l", 2}, "why"},
         SetTag{"v1", "a/", 0, true, "ann", "why"},
         RemoveTag{"v1", "a/"},
+        AcquireLock{.name = "l", .session = 3, .details = {"{}", run_terms_sample()}},
+        AcquireLock{.name = "l", .details = {.run = RunTerms{"", 1'000, 0, 1}}, .ttl = 9},
+        ReleaseLock{.name = "l", .session = 3, .exit_code = 0},
+        ReleaseLock{.name = "l", .token = 4, .exit_code = exit_code_max},
+        ReleaseLock{.name = "l", .session = 3, .was_not_started = true},
+        ForgetJob{"l"},
+        PutKey{.key = "k", .ttl = key_ttl_ms_max},
+        Transact{.then = {PutOperation{.key = "k", .ttl = 1'000}}},
+        ExpireKeys{},
+        ChangeAccess{WithdrawPerson{origin_sample(), 7, 9}},
         SetSchema{.prefix = "app/", .text = "{}", .is_extended = true},
         ConsulTransact{},
         ConsulTransact{
@@ -388,6 +400,10 @@ std::vector<Outcome> outcome_samples() {
         PartlyDeleted{.count = 5},
         TreeApplied{1, 2, 3, 4},
         TagSet{1, 2, 3, 4},
+        LockGranted{.token = 3, .label = "v1", .attempt = 2},
+        RunRefused{RunRefused::Reason::already_run, RunState::failed, 3, 4, "v1"},
+        RunRefused{.reason = RunRefused::Reason::label_too_old, .label = "v1"},
+        LimitReached{LimitReached::What::jobs},
         TagRefused{TagRefused::Reason::keeps_value, "v1", "a/"},
         TooMuch{.what = TooMuch::What::undo_size},
         TooMuch{.what = TooMuch::What::keys_deleted},
@@ -420,7 +436,7 @@ std::vector<Outcome> outcome_samples() {
          ++reason) {
         outcomes.emplace_back(MembersRefused{static_cast<MembersRefused::Reason>(reason), 3});
     }
-    for (int reason = 0; reason <= static_cast<int>(LockRefused::Reason::held); ++reason) {
+    for (int reason = 0; reason <= static_cast<int>(LockRefused::Reason::run); ++reason) {
         outcomes.emplace_back(LockRefused{static_cast<LockRefused::Reason>(reason), "a", 3});
     }
     for (int what = 0; what <= static_cast<int>(LimitReached::What::issuers); ++what) {
@@ -570,6 +586,17 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
     const auto tagged = std::make_shared<const KeyValue>(KeyValue{.key = "a/k", .value = "v"});
     rows.emplace_back(Table::tagged, std::make_shared<const TaggedValue>(1, tagged));
     rows.emplace_back(Table::staged, std::make_shared<const StagedPart>(StagedPart{1, "a/", {{"a/k", "v"}}, 2}));
+    const auto add = [&rows]<class Record>(Table table, Record record) {
+        rows.emplace_back(table, std::make_shared<const Record>(std::move(record)));
+    };
+    add(Table::jobs, Job{"l", 60'000, 5'000, 3, 4, 5, 6, "v0", 7});
+    add(Table::runs, JobRun{"l", 1, "v1", 2, 3, "host", "ci", 4, 5, RunState::failed, 6});
+    add(Table::runs, JobRun{.lock = "l", .state = RunState::interrupted});
+    add(Table::holders, Holder{.lock = "l", .details = {.run = run_terms_sample()}});
+    add(Table::waiters, Waiter{.lock = "l", .details = {.run = run_terms_sample()}});
+    add(Table::keys, KeyValue{.key = "k", .ttl = 1'000, .expires_at = 2'000});
+    add(Table::versions, PastVersion{.change = std::make_shared<const KeyDeletion>(
+                                         KeyDeletion{.key = "k", .is_expiry = true})});
     return rows;
 }
 

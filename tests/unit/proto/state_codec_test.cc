@@ -87,6 +87,10 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_TRUE(equal(*tag, *decoded));
         } else if (const auto* part = std::get_if<Ptr<StagedPart>>(&value)) {
             EXPECT_TRUE(equal(*part, *decoded));
+        } else if (const auto* job = std::get_if<Ptr<Job>>(&value)) {
+            EXPECT_TRUE(equal(*job, *decoded));
+        } else if (const auto* run = std::get_if<Ptr<JobRun>>(&value)) {
+            EXPECT_TRUE(equal(*run, *decoded));
         } else if (const auto* tagged = std::get_if<Ptr<TaggedValue>>(&value)) {
             const TaggedValue& after = *std::get<Ptr<TaggedValue>>(*decoded);
             EXPECT_EQ(after.tag, (*tagged)->tag);
@@ -152,7 +156,16 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_EQ(after.outcome, before.outcome);
         }
     }
-    EXPECT_EQ(compared, 37U);
+    EXPECT_EQ(compared, 43U);
+}
+
+TEST(RowCodec, GivesBackThatADeletionWasAnExpiry) {
+    const RowValue change =
+        std::make_shared<const Change>(Change{1, 2, {{1, 0, true, KeyDeletedEvent{"k", 3, true}}}});
+
+    const auto decoded = std::get<Ptr<Change>>(decode_row(Table::history, encode(change)).value());
+
+    EXPECT_TRUE(std::get<KeyDeletedEvent>(decoded->events.at(0).body).is_expiry);
 }
 
 TEST(RowCodec, RefusesAnUnknownTableAndARecordWithoutItsOutcome) {

@@ -41,12 +41,17 @@ std::string joined(const std::vector<std::string>& parts) {
 DrawnRequest RequestGenerator::next(const Machine& state) {
     drawn_ = {};
     has_long_names_ = state.globals().level >= statemachine::long_names_level;
+    has_key_ttls_ = state.globals().level >= statemachine::key_ttl_level;
     if (state.globals().level >= statemachine::consul_level && prng_.chance(25)) {
         consul_request(state);
         return std::move(drawn_);
     }
     if (state.globals().level >= statemachine::tree_level && prng_.chance(10)) {
         change_tree();
+        return std::move(drawn_);
+    }
+    if (state.globals().level >= statemachine::job_level && prng_.chance(10)) {
+        run_job(state);
         return std::move(drawn_);
     }
     const bool knows_access = state.globals().level >= statemachine::access_level;
@@ -143,6 +148,11 @@ std::string RequestGenerator::duration(milliseconds least, milliseconds most) {
     const auto ms =
         around(static_cast<std::uint64_t>(least.count()), static_cast<std::uint64_t>(most.count()));
     return api::format_duration(milliseconds(ms));
+}
+
+std::string RequestGenerator::key_ttl() {
+    return duration(milliseconds(statemachine::key_ttl_ms_min),
+                    milliseconds(statemachine::key_ttl_ms_max));
 }
 
 // The longest host names do not fit with every port.
@@ -289,7 +299,11 @@ void RequestGenerator::release(const Machine& state) {
 
 void RequestGenerator::put_key(const Machine& state) {
     drawn_.request = {.method = Method::put, .target = "/v1/config/" + name('k')};
-    if (prng_.chance(20)) drawn_.request.target += "?session=" + session(state);
+    if (prng_.chance(20)) {
+        drawn_.request.target += "?session=" + session(state);
+    } else if (has_key_ttls_ && prng_.chance(30)) {
+        drawn_.request.target += "?ttl=" + key_ttl();
+    }
     drawn_.request.body.assign(prng_.chance(10) ? around(1, statemachine::value_bytes_max) : 3,
                                'v');
     std::string type = "a/b";
@@ -334,6 +348,7 @@ std::string RequestGenerator::operation(const std::string& key, bool must_write)
         type.resize(around(type.size(), statemachine::label_bytes_max), 'b');
         put += ',' + field("content_type", text_of(type));
     }
+    if (has_key_ttls_ && prng_.chance(5)) put += ',' + field("ttl", text_of(key_ttl()));
     return '{' + field("put", '{' + put + '}') + '}';
 }
 
@@ -404,6 +419,44 @@ void RequestGenerator::change_tree() {
                       .target = "/v1/apply",
                       .body = R"({"prefix":"t/","prune":true,"keys":[{)" + put + "}]}"};
     if (prng_.chance(50)) add_header("gavel-reason", text(statemachine::label_bytes_max));
+}
+
+// Starts a run, reports the result of the one that is running, or forgets the job.
+void RequestGenerator::run_job(const Machine& state) {
+    const auto locks = state.locks("j/", "", 10, {});
+    const auto held =
+        std::ranges::find_if(locks, [](const auto& one) { return !one.holders.empty(); });
+    drawn_.is_at_socket = true;
+    if (held != locks.end() && prng_.chance(60)) {
+        const std::string result =
+            prng_.chance(20)
+                ? "started=false"
+                : "exit_code=" + std::to_string(around(0, statemachine::exit_code_max));
+        drawn_.request = {.method = Method::remove,
+                          .target = "/v1/locks/" + held->name + "?token=" +
+                                    std::to_string(held->holders.front()->token) + '&' + result};
+        return;
+    }
+    std::string lock = "j/";
+    lock.resize(prng_.chance(50) ? 3 : around(3, statemachine::name_bytes_max), 'n');
+    if (prng_.chance(25)) {
+        drawn_.request = {.method = Method::remove, .target = "/v1/runs/" + lock};
+        return;
+    }
+    std::vector<std::string> fields{
+        field("attempts", std::to_string(around(1, statemachine::run_attempts_max)))};
+    const bool has_period = prng_.chance(50);
+    if (has_period) {
+        const std::uint64_t every = around(1, statemachine::job_period_ms_max / 1'000);
+        fields.push_back(field("every", text_of(std::to_string(every) + 's')));
+        fields.push_back(field("offset", text_of(std::to_string(around(0, every - 1)) + 's')));
+    }
+    if (!has_period || prng_.chance(50))
+        fields.push_back(field("once", text_of(text(statemachine::run_label_bytes_max))));
+    fields.push_back(field("session_name", text_of(text(statemachine::label_bytes_max))));
+    drawn_.request = {.method = Method::put,
+                      .target = "/v1/locks/" + lock + "?ttl=15s",
+                      .body = '{' + joined(fields) + '}'};
 }
 
 // Some schemas apply to keys whose values are not JSON.
@@ -590,6 +643,7 @@ statemachine::Command RequestGenerator::internal_command(const Machine& state) {
     const auto waiters = state.waiters();
     const auto delayed = state.delayed_locks();
     if (const auto ends = state.ends_of_key_delays(); !ends.empty()) return ends.front();
+    if (state.globals().level >= key_ttl_level && prng_.chance(10)) return ExpireKeys{};
     if (state.globals().level >= tree_level && prng_.chance(20)) {
         const std::string prefix = std::string(key_name_bytes_max - 2, 't') + '/';
         if (prng_.chance(50))

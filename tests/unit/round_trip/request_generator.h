@@ -34,6 +34,7 @@ private:
     std::string name(char kind);
     std::string metadata();
     std::string duration(std::chrono::milliseconds least, std::chrono::milliseconds most);
+    std::string key_ttl();
     std::string host_and_port();
     std::string session(const statemachine::Machine& state);
     void add_header(std::string_view name, std::string value);
@@ -53,6 +54,7 @@ private:
     void transact(const statemachine::Machine& state);
     void roll_back(const statemachine::Machine& state);
     void change_tree();
+    void run_job(const statemachine::Machine& state);
     void set_schema(const statemachine::Machine& state);
     void set_quota();
     void change_members(const statemachine::Machine& state);
@@ -66,6 +68,7 @@ private:
     api::ServerOptions options_{};
     DrawnRequest drawn_{};
     bool has_long_names_ = false;
+    bool has_key_ttls_ = false;
     std::uint64_t added_members_ = 0;
 };
 

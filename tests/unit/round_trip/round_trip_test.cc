@@ -90,7 +90,7 @@ TEST(RoundTripTest, PreservesEverythingThatTheApiAccepts) {
     }
     if (seeds < 6) return;  // Fewer seeds do not cover every command and table.
     EXPECT_EQ(coverage.commands.size(), std::variant_size_v<statemachine::Command>);
-    EXPECT_EQ(coverage.tables.size(), static_cast<std::size_t>(statemachine::Table::staged));
+    EXPECT_EQ(coverage.tables.size(), static_cast<std::size_t>(statemachine::Table::runs));
     EXPECT_GT(coverage.refused, 100);
 }
 

@@ -27,6 +27,8 @@ Entry Chance::entry(const Machine& machine) {
         entry.command);
     if (machine.globals().level >= tree_level && is_replaceable && percent(45))
         entry.command = tree_command(machine);
+    if (machine.globals().level >= job_level) add_runs(machine, entry.command);
+    if (machine.globals().level >= key_ttl_level) add_ttls(machine, entry.command);
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
     if (machine.globals().level >= graceful_locks_level) add_level_5(entry);
@@ -167,6 +169,48 @@ void Chance::add_level_9(Entry& entry) {
     for_each_put(entry.command, [this](auto& put) {
         if (percent(30)) put.form = static_cast<ValueForm>(1 + prng_.below(3));
     });
+}
+
+// Runs crowd on three locks, so that labels meet and jobs reach their limits.
+void Chance::add_runs(const Machine& machine, Command& command) {
+    if (auto* acquire = std::get_if<AcquireLock>(&command); acquire != nullptr && percent(40)) {
+        RunTerms terms{.attempts = prng_.between(1, 3)};
+        if (percent(30)) terms.every = static_cast<DurationMs>(1'000 * prng_.between(1, 8));
+        if (terms.every > 1'000 && percent(50)) terms.offset = 1'000;
+        if (terms.every == 0 || percent(30))
+            terms.label = 'v' + std::to_string(7 + machine.revision() / 100 + prng_.below(3));
+        acquire->name = percent(60) ? "lock/0" : name("lock/", 3);
+        acquire->mode = LockMode::exclusive;
+        acquire->limit = 0;
+        acquire->details.run = terms;
+    } else if (auto* release = std::get_if<ReleaseLock>(&command)) {
+        for (const auto& lock : machine.locks("", "", 3, {})) {
+            if (lock.holders.empty() || !lock.holders[0]->details.run || percent(40)) continue;
+            *release = {.name = lock.name, .session = lock.holders[0]->session};
+        }
+        if (release->force || percent(20)) return;
+        release->was_not_started = percent(20);
+        if (!release->was_not_started) release->exit_code = prng_.below(3);
+    } else if (std::holds_alternative<EndLockDelay>(command) && percent(20)) {
+        command = ForgetJob{name("lock/", 3)};
+    }
+}
+
+void Chance::add_ttls(const Machine& machine, Command& command) {
+    const auto add = [this](auto& put) {
+        if (put.session == 0 && percent(30))
+            put.ttl = static_cast<DurationMs>(prng_.between(1'000, 1'500));
+    };
+    if (auto* put = std::get_if<PutKey>(&command)) add(*put);
+    if (auto* transact = std::get_if<Transact>(&command)) {
+        for (Operation& operation : transact->then) {
+            if (auto* put = std::get_if<PutOperation>(&operation)) add(*put);
+        }
+    }
+    const bool is_replaceable =
+        std::holds_alternative<DeleteKey>(command) || std::holds_alternative<PinMembers>(command);
+    if (is_replaceable && percent(machine.expiring_key_count() > 0 ? 60 : 5))
+        command = ExpireKeys{};
 }
 
 Command Chance::tree_command(const Machine& machine) {

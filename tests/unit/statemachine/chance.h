@@ -50,12 +50,16 @@ inline constexpr Limits tight{.sessions = 5,
                               .operator_reserve = 1,
                               .issuers = 2,
                               .segment_bytes = 300,
- .tree_keys = 3,
- .tree_bytes = 30,
- .tags = 2,
- .tagged_bytes = 1'200,
- .staged_bytes = 100,
- .staged_ms = 400};
+                              .tree_keys = 3,
+                              .tree_bytes = 30,
+                              .tags = 2,
+                              .tagged_bytes = 1'200,
+                              .staged_bytes = 100,
+                              .staged_ms = 400,
+                              .jobs = 2,
+                              .runs = 5,
+                              .runs_per_job = 3,
+                              .expired_per_command = 1};
 
 // Random commands over a handful of names, sessions and tokens, many of them senseless, some of
 // them repeats.
@@ -94,6 +98,8 @@ private:
     void add_level_6(const Machine& machine, Entry& entry);
     void add_level_8(const Machine& machine, Entry& entry);
     void add_level_9(Entry& entry);
+    void add_runs(const Machine& machine, Command& command);
+    void add_ttls(const Machine& machine, Command& command);
     Command tree_command(const Machine& machine);
     std::string sequenced_key(const Machine& machine);
     ConsulOperation consul_operation(const Machine& machine);

@@ -25,7 +25,7 @@ SessionId session_named_by(const Command& command) {
 bool is_internal_command(const Command& command) {
     const auto is_own = []<class Kind>(const Kind&) {
         return OneOf<Kind, LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
-                     EndKeyDelays, PinMembers, RaiseLevel>;
+                     EndKeyDelays, PinMembers, RaiseLevel, ExpireKeys>;
     };
     return std::visit(is_own, command);
 }
@@ -92,6 +92,8 @@ void extend_with_people(Prng& prng, AccessChange& change) {
         sign_in->grants = {prng.below(2)};
         if (prng.chance(30)) sign_in->grants.push_back(2);
         sign_in->issued_at = static_cast<TimeMs>(prng.below(3));
+        if (prng.chance(25))
+            change = WithdrawPerson{sign_in->origin, sign_in->issuer_revision, sign_in->issued_at};
     }
 }
 

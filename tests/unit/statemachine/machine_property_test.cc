@@ -23,6 +23,8 @@ void expect_same(const Machine& one, const Machine& other) {
     ASSERT_EQ(one.hash(), other.hash());
     ASSERT_EQ(hashes(one.rows()), hashes(other.rows()));
     ASSERT_EQ(one.key_bytes(), other.key_bytes());
+    ASSERT_EQ(one.next_ttl_end(), other.next_ttl_end());
+    ASSERT_EQ(one.expiring_key_count(), other.expiring_key_count());
     ASSERT_EQ(one.delayed_locks().size(), other.delayed_locks().size());
     for (const auto& [id, rights] : one.access()->rights)
         ASSERT_EQ(one.usage_of(id), other.usage_of(id));

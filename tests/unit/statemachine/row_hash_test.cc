@@ -93,6 +93,27 @@ TEST(RowHash, DependsOnEachFieldOfAWaiter) {
          [](Waiter& w) { w.mode = LockMode::shared; }, [](Waiter& w) { w.limit = 1; }});
 }
 
+TEST(RowHash, DependsOnEachFieldOfAJobAndOfItsRuns) {
+    expect_told_apart<Job>(
+        {}, {[](Job& j) { j.lock = "x"; }, [](Job& j) { j.every = 1; }, [](Job& j) { j.offset = 1; },
+             [](Job& j) { j.attempts = 1; }, [](Job& j) { j.created_at = 1; },
+             [](Job& j) { j.succeeded_at = 1; }, [](Job& j) { j.failures = 1; },
+             [](Job& j) { j.forgotten = "x"; }, [](Job& j) { j.owner = 1; }});
+    expect_told_apart<JobRun>(
+        {}, {[](JobRun& r) { r.lock = "x"; }, [](JobRun& r) { r.token = 1; },
+             [](JobRun& r) { r.label = "x"; }, [](JobRun& r) { r.attempt = 1; },
+             [](JobRun& r) { r.session = 1; }, [](JobRun& r) { r.host = "x"; },
+             [](JobRun& r) { r.identity = "x"; }, [](JobRun& r) { r.started_at = 1; },
+             [](JobRun& r) { r.ended_at = 1; }, [](JobRun& r) { r.state = RunState::failed; },
+             [](JobRun& r) { r.exit_code = 1; }});
+    expect_told_apart<Holder>({}, {[](Holder& h) { h.details.run = RunTerms{}; },
+                                   [](Holder& h) { h.details.run = RunTerms{.label = "x"}; },
+                                   [](Holder& h) { h.details.run = RunTerms{.every = 1}; },
+                                   [](Holder& h) { h.details.run = RunTerms{.offset = 1}; },
+                                   [](Holder& h) { h.details.run = RunTerms{.attempts = 1}; }});
+    expect_told_apart<Waiter>({}, {[](Waiter& w) { w.details.run = RunTerms{}; }});
+}
+
 TEST(RowHash, DependsOnEachFieldOfAKey) {
     const std::string large(1'000, 'v');
     expect_told_apart<KeyValue>(
@@ -106,7 +127,8 @@ TEST(RowHash, DependsOnEachFieldOfAKey) {
          [](KeyValue& v) { v.session = 1; }, [](KeyValue& v) { v.reason = "x"; },
          [](KeyValue& v) { v.deleted_before = 1; }, [](KeyValue& v) { v.schema = 1; },
          [](KeyValue& v) { v.marks.flags = 1; }, [](KeyValue& v) { v.marks.lock_index = 1; },
-         [](KeyValue& v) { v.marks.holder = 1; }});
+         [](KeyValue& v) { v.marks.holder = 1; }, [](KeyValue& v) { v.ttl = 1; },
+         [](KeyValue& v) { v.expires_at = 1; }});
 }
 
 TEST(RowHash, DependsOnEachFieldOfAPastVersion) {
@@ -125,6 +147,7 @@ TEST(RowHash, DependsOnEachFieldOfAPastVersion) {
          deletion([](KeyDeletion& d) { d.revision = 1; }),
          deletion([](KeyDeletion& d) { d.version = 1; }),
          deletion([](KeyDeletion& d) { d.at = 1; }),
+         deletion([](KeyDeletion& d) { d.is_expiry = true; }),
          deletion([](KeyDeletion& d) { d.author = "x"; }),
          deletion([](KeyDeletion& d) { d.reason = "x"; })});
 }
@@ -149,6 +172,7 @@ TEST(RowHash, DependsOnEachFieldOfAChange) {
                                body(KeyDeletedEvent{"k", 0}),
                                body(KeyDeletedEvent{"l", 0}),
                                body(KeyDeletedEvent{"k", 1}),
+                               body(KeyDeletedEvent{"k", 0, true}),
                                body(LockEvent{"k", Kind::acquired, 0, 0}),
                                body(LockEvent{"l", Kind::acquired, 0, 0}),
                                body(LockEvent{"k", Kind::released, 0, 0}),
@@ -190,6 +214,14 @@ TEST(RowHash, DependsOnEachFieldOfARequestAndItsOutcome) {
              outcome(LockGranted{0, 1, false}),
              outcome(LockGranted{0, 0, true}),
              outcome(LockGranted{0, 0, false, 1}),
+             outcome(LockGranted{.label = "x"}),
+             outcome(LockGranted{.attempt = 1}),
+             outcome(RunRefused{}),
+             outcome(RunRefused{.reason = RunRefused::Reason::label_too_old}),
+             outcome(RunRefused{.state = RunState::failed}),
+             outcome(RunRefused{.token = 1}),
+             outcome(RunRefused{.exit_code = 1}),
+             outcome(RunRefused{.label = "x"}),
              outcome(LockQueued{0, 0}),
              outcome(LockQueued{1, 0}),
              outcome(LockQueued{0, 1}),

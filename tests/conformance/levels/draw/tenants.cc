@@ -226,6 +226,91 @@ void print_trees(FormatLevel level) {
     script.run(team, RemoveTag{"good", "team/"});
 }
 
+void print_runs(FormatLevel level) {
+    constexpr TokenId team = TenantScript::team, socket = TenantScript::socket;
+    TenantScript script("runs", {.jobs = 2, .runs = 6, .runs_per_job = 4}, level);
+    const auto start = [&](const char* lock, const RunTerms& terms) {
+        return script.run(team, AcquireLock{.name = lock,
+                                            .details = {.run = terms},
+                                            .wait = 9'000,
+                                            .ttl = 1'000,
+                                            .session_name = "host"});
+    };
+    const auto finish = [&](const char* lock, SessionId session, std::uint64_t exit_code) {
+        script.run(team, ReleaseLock{.name = lock, .session = session, .exit_code = exit_code});
+    };
+    std::vector<SessionId> hosts(5);
+    for (SessionId& host : hosts) host = start("a", {"v8", 0, 0, 3});
+    Script::restart();
+    script.run(socket, ForgetJob{"a"});
+    script.run(team, ReleaseLock{.name = "a", .session = hosts[0], .was_not_started = true});
+    finish("a", hosts[1], 255);
+    script.run_without_caller(ExpireSession{hosts[2], 0});
+    start("a", {"v8", 0, 0, 3});
+    finish("a", hosts[3], 0);
+    for (const char* label : {"v10", "v9", "v8", "v11", "v010", "v12", "v9", "v7"})
+        finish("a", start("a", {label, 0, 0, 1}), 0);
+    // These requests fall on both sides of the moment from which the next period counts.
+    for (int i = 0; i < 16; ++i) {
+        finish("b", start("b", {"", 600'000, 60'000, 1}), 0);
+        script.wait(140'000);
+    }
+    Script::restart();
+    start("c", {"v1", 0, 0, 1});
+    for (const char* lock : {"a", "a"}) script.run(socket, ForgetJob{lock});
+    start("c", {std::string(129, 'v'), 0, 0, 1});
+    start("c", {std::string(128, 'v'), 31'622'400'000, 31'622'399'000, 16});
+}
+
+void print_key_ttls(FormatLevel level) {
+    constexpr TokenId team = TenantScript::team;
+    TenantScript script("key-ttls", {.expired_per_command = 2}, level);
+    const Revision before = script.run(team, PutKey{.key = "team/a"});
+    for (const char* key : {"team/e", "team/d", "team/c", "team/b", "team/a"})
+        script.run(team, PutKey{.key = key, .ttl = 1'000});
+    script.run(team, Transact{.then = {PutOperation{.key = "team/f", .ttl = 2'000},
+                                       PutOperation{.key = "team/b"}}});
+    for (const DurationMs ttl : {31'622'400'001, 31'622'400'000})
+        script.run(team, PutKey{.key = "team/g", .ttl = ttl});
+    script.run(team, SetTag{"now", "team/"});
+    script.run(TenantScript::socket, RollBack{.target = "team/", .is_prefix = true, .to = before});
+    script.run(team, ApplyTree{"team/", {}, {{"team/h", "1"}}, true});
+    for (int i = 0; i < 5; ++i) {
+        script.run_without_caller(ExpireKeys{});
+        script.wait(1'000);
+        Script::restart();
+    }
+}
+
+void print_withdrawals(FormatLevel level) {
+    TenantScript script("withdrawals", {}, level);
+    const Revision issuer = script.change(SetIssuer{{.name = "sso",
+                                                     .issuer = "https://sso",
+                                                     .token_ttl = 60'000,
+                                                     .grants = {{{{"groups", "a"}}, "teams"}}}});
+    const SignInOrigin origin{"sso", "ann", TenantScript::digest('j')};
+    const auto sign_in = [&](TokenId id, TimeMs issued_at) {
+        script.run_without_caller(ChangeAccess{SignIn{id,
+                                                      TenantScript::digest('d'),
+                                                      "sso:ann",
+                                                      origin,
+                                                      issuer,
+                                                      false,
+                                                      false,
+                                                      {0},
+                                                      issued_at}});
+    };
+    sign_in(10, 5);
+    script.run(10, AcquireLock{.name = "l", .ttl = 1'000});
+    for (const WithdrawPerson& change :
+         {WithdrawPerson{origin, issuer + 1, 6}, {origin, issuer, 4}, {origin, issuer, 6}}) {
+        script.run_without_caller(ChangeAccess{change});
+    }
+    Script::restart();
+    sign_in(11, 5);
+    sign_in(12, 7);
+}
+
 }  // namespace
 
 void print_tenant_scripts(FormatLevel level) {
@@ -239,6 +324,9 @@ void print_tenant_scripts(FormatLevel level) {
     print_interventions(level);
     print_renewals(level);
     print_trees(level);
+    print_runs(level);
+    print_key_ttls(level);
+    print_withdrawals(level);
 }
 
 }  // namespace gavel::levels
