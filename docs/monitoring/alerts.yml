@@ -111,6 +111,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is rejecting connections."
           description: "Raise --max-connections, or find the client that opens so many."
+      # Every member reports each job. One that is cut off or lags has not seen the latest runs, so
+      # only ready members count, and all of them must agree.
+      - alert: GavelJobDidNotRun
+        expr: min by (job, lock) (gavel_job_overdue and on (job, instance) gavel_ready == 1) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The job {{ $labels.lock }} in {{ $labels.job }} has not succeeded for 1.5 periods."
+          description: "Run gavel locks show {{ $labels.lock }} to see whether it fails, hangs or is not started. Forget a retired job with gavel locks forget."
+      - alert: GavelJobKeepsFailing
+        expr: min by (job, lock) (gavel_job_consecutive_failures and on (job, instance) gavel_ready == 1) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: "The last {{ $value }} runs of the job {{ $labels.lock }} in {{ $labels.job }} have failed."
+          description: "Run gavel locks show {{ $labels.lock }} for their hosts and exit codes."
       # A member forgets its last backup when it restarts, so Prometheus has to remember it.
       - alert: GavelBackupIsOld
         expr: time() - max by (job) (max_over_time(gavel_last_backup_timestamp_seconds[26h])) > 26 * 3600

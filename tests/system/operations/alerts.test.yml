@@ -191,3 +191,56 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="GavelRefusesConnections"}', value: 1}
+  - name: an overdue job raises one alert for three members, until one of them sees a success
+    interval: 1m
+    input_series:
+      - {series: 'gavel_ready{job="gavel",instance="n1"}', values: '1x9'}
+      - {series: 'gavel_ready{job="gavel",instance="n2"}', values: '1x9'}
+      - {series: 'gavel_ready{job="gavel",instance="n3"}', values: '1x9'}
+      - {series: 'gavel_job_overdue{job="gavel",instance="n1",lock="backup"}', values: '1x5 0x3'}
+      - {series: 'gavel_job_overdue{job="gavel",instance="n2",lock="backup"}', values: '1x9'}
+      - {series: 'gavel_job_overdue{job="gavel",instance="n3",lock="backup"}', values: '1x9'}
+      - {series: 'gavel_job_overdue{job="gavel",instance="n1",lock="report"}', values: '0x9'}
+      - {series: 'gavel_job_overdue{job="gavel",instance="n2",lock="report"}', values: '0x9'}
+      - {series: 'gavel_job_overdue{job="gavel",instance="n3",lock="report"}', values: '0x9'}
+    promql_expr_test:
+      - expr: count by (alertname, lock) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="GavelJobDidNotRun",lock="backup"}', value: 1}
+      - expr: count by (alertname, lock) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: []
+  - name: a job that has failed three times raises one alert, until it succeeds
+    interval: 1m
+    input_series:
+      - {series: 'gavel_ready{job="gavel",instance="n1"}', values: '1x9'}
+      - {series: 'gavel_ready{job="gavel",instance="n2"}', values: '1x9'}
+      - {series: 'gavel_ready{job="gavel",instance="n3"}', values: '1x9'}
+      - {series: 'gavel_job_consecutive_failures{job="gavel",instance="n1",lock="backup"}', values: '2 2 3 4 0x5'}
+      - {series: 'gavel_job_consecutive_failures{job="gavel",instance="n2",lock="backup"}', values: '2 2 3 4 0x5'}
+      - {series: 'gavel_job_consecutive_failures{job="gavel",instance="n3",lock="backup"}', values: '2 2 3 4 0x5'}
+    promql_expr_test:
+      - expr: count by (alertname, lock) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname, lock) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="GavelJobKeepsFailing",lock="backup"}', value: 1}
+      - expr: count by (alertname, lock) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+  - name: a member that is cut off still reports a job that the others have forgotten
+    interval: 1m
+    input_series:
+      - {series: 'gavel_ready{job="gavel",instance="n1"}', values: '1x9'}
+      - {series: 'gavel_ready{job="gavel",instance="n2"}', values: '1x9'}
+      - {series: 'gavel_ready{job="gavel",instance="n3"}', values: '0x9'}
+      - {series: 'gavel_job_overdue{job="gavel",instance="n3",lock="backup"}', values: '1x9'}
+      - {series: 'gavel_job_consecutive_failures{job="gavel",instance="n3",lock="backup"}', values: '5x9'}
+    promql_expr_test:
+      - expr: count by (alertname, lock) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="GavelMemberNotReady"}', value: 1}
