@@ -79,7 +79,8 @@ deadlock: >-
   Waiting would cause a deadlock; `cycle` lists up to 16 of the waits involved. Release a lock and retry, or
   acquire all the locks in one request.
 mode-mismatch: >-
-  The session holds or waits for `lock` in the other mode. Release it first.
+  The session holds or waits for `lock` in the other mode, or with other values of `once`, `every`, `offset` or
+  `attempts`. Release it first.
 limit-mismatch: >-
   The lock is shared with a different limit, given in `lock_limit` (0 for none). Use the same limit in all
   clients.

@@ -28,7 +28,7 @@ WRONG: dict[str, Spelling] = {MISTYPED: mistype, EMPTY: lambda name: '', SLASH: 
 PLACEHOLDER = re.compile(r'<(\w+)>')
 NO_NAMES = {'fence', 'revision', 'url'}
 
-DATA = ['config', 'history?key=web/port', 'locks', 'sessions', 'schemas', 'quotas', 'tags']
+DATA = ['config', 'history?key=web/port', 'locks', 'sessions', 'schemas', 'quotas', 'tags', 'runs']
 ACCESS = ['access/policies', 'access/identities', 'access/tokens', 'access/issuers']
 # A new leader serves reads before its start is applied, so `leader_start` follows a transfer late.
 VOLATILE = {'revision', 'version', 'remaining', 'expires_in', 'held_for', 'usage', 'used_at', 'request_id',
@@ -56,7 +56,7 @@ class Scene:
                       'policy': 'readers', 'unused_policy': 'writers', 'identity': 'robot', 'issuer': 'jobs',
                       'voter': 'n3', 'learner': 'n4', 'spare': 'spare', 'new': 'newcomer', 'cluster': 'prod',
                       'voter_id': '3', 'learner_id': '4', 'source': 'old/', 'other_cluster': 'staging',
-                      'tag': 'stable',
+                      'tag': 'stable', 'job': 'jobs/report',
                       'url': f'http://127.0.0.1:{cluster.members[0].port}'}
         issuer = JwtIssuer(cluster.folder)
         issuer.write_jwks(cluster.folder / 'jwks.json')
@@ -113,6 +113,8 @@ class Scene:
             call('DELETE', f'sessions/{session["id"]}')
         for tag in self._listed('tags'):
             call('DELETE', f'tags/{tag["name"]}?prefix={tag["prefix"]}')
+        for job in self._listed('runs'):
+            call('DELETE', f'runs/{job["name"]}')
         for kind in 'schemas', 'quotas':
             for each in self._listed(kind):
                 if each['prefix']:
@@ -128,6 +130,8 @@ class Scene:
         call('PUT', 'config/web/port', 2)
         call('PUT', 'tags/stable?prefix=web/')
         self.names['session'] = self.root.open_session()
+        call('PUT', 'locks/jobs/report', {'session': self.names['session'], 'once': 'v1'})
+        call('DELETE', f'locks/jobs/report?session={self.names["session"]}&exit_code=0')
         held = call('PUT', 'locks/jobs/deploy', {'session': self.names['session']})
         self.names['fence'] = str(held['token'])
 

@@ -18,7 +18,7 @@ OTHER_TEXTS = {'cursor', 'reason', 'author', 'wait', 'ttl', 'leave_after', 'sinc
                'file', 'openSession name', 'setIssuer issuer', 'Gavel-Author', 'Gavel-Reason', 'Gavel-Levels',
                'Idempotency-Key', 'If-Match', 'If-None-Match', 'Prefer', 'Keep-Type', 'keys_url', 'keys_ca',
                'revision', 'to_revision', 'if_as_at', 'at', 'until', 'from', 'to',
-               'Queue-For', 'applyTree value', 'name_claim'}
+               'Queue-For', 'applyTree value', 'name_claim', 'once', 'every', 'offset'}
 
 # These are values for parameters: of one operation, of those under a path, or of all.
 SAMPLES = {
@@ -27,6 +27,7 @@ SAMPLES = {
     'locks name': '<lock>', 'locks prefix': '<locks>', 'sessions id': '<session>', 'members id': '<spare_id>',
     'promoteMember id': '<learner_id>', 'demoteMember id': '<voter_id>', 'policies name': '<unused_policy>',
     'identities name': '<identity>', 'issuers name': '<issuer>', 'tokens id': '<token>', 'can name': '<key>',
+    'runs name': '<job>', 'runs prefix': '<locks>',
     'getRevision at': '<revision>', 'getDiff from': '<revision>',
     'putKey key': '<new>', 'setTag name': '<new>', 'removeTag name': '<tag>'}
 
@@ -71,7 +72,7 @@ ACCEPTED = Exceptions({
         'streamEvents ?locks', 'getPulse ?prefix', 'getPulse ?locks', 'explainAccess ?name',
         'setPolicy rules.config', 'setPolicy rules.locks', 'watchMany prefixes',
         'getRevision ?prefix', 'getLog ?prefix', 'getDiff ?prefix', 'listDeletedKeys ?prefix',
-        'listTags ?prefix']),
+        'listTags ?prefix', 'listJobs ?prefix']),
     'The response reports that it is absent; a condition would have made that a failure.': ([MISTYPED], [
         'transact then.get.key', 'transact else.get.key', 'transact then.delete.key',
         'transact else.delete.key']),

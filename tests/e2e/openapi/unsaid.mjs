@@ -15,6 +15,7 @@ const verbs = {
 };
 
 const addressBytesMax = 256;
+const runLabelBytesMax = 128;
 export const partsMax = 128;
 
 // Where the added members are said to be: the others dial that, and so it is nobody else's.
@@ -30,6 +31,13 @@ function dropSessionOptions(body) {
     delete body.lock_delay;
 }
 let transfers = 0;
+
+function keepRunTermsTogether(body) {
+    if (body.mode === 'shared' || body.limit) for (const name of ['once', 'every']) delete body[name];
+    if (!body.every) delete body.offset;
+    if (!body.every && !body.once) delete body.attempts;
+    if (body.once && Buffer.byteLength(body.once) > runLabelBytesMax) body.once = 'long';
+}
 
 const has = (request, name) => request.query.some(([each]) => each === name);
 const drop = (request, name) => {
@@ -52,7 +60,10 @@ const rules = {
         const body = bodyOf(request);
         if (body?.mode === 'exclusive') delete body.limit;
         if (body?.session) dropSessionOptions(body);
-        if (body) setBody(request, body);
+        if (body) {
+            keepRunTermsTogether(body);
+            setBody(request, body);
+        }
         if (body?.session) drop(request, 'ttl');
         else if (!has(request, 'ttl')) set(request, 'ttl', values.fit({$ref: '#/components/schemas/Duration'}, 'ttl'));
     },
@@ -72,6 +83,8 @@ const rules = {
         if (!has(request, 'token')) drop(request, 'session');
     },
     releaseLock(request, values) {
+        if (isForced(request)) drop(request, 'exit_code');
+        if (isForced(request) || has(request, 'exit_code')) drop(request, 'started');
         if (!isForced(request)) {
             dropForce(request);
             if (!has(request, 'session') && !has(request, 'token')) set(request, 'session', values.fit({$ref: '#/components/schemas/SessionId'}));
@@ -104,6 +117,7 @@ const rules = {
         if (has(request, 'revision')) drop(request, 'wait');
     },
     listLocks: goOnInItsList,
+    listJobs: goOnInItsList,
     listKeys(request, values) {
         goOnInItsList(request, values);
         if (has(request, 'cursor')) drop(request, 'delimiter');
@@ -157,7 +171,10 @@ const rules = {
     updateMember(request, values, chance) {
         setBody(request, {peer_address: peerAddress(chance.between(20, 200))});
     },
-    putKey: oneCondition,
+    putKey(request, values, chance) {
+        oneCondition(request, values, chance);
+        if (has(request, 'session')) drop(request, 'ttl');
+    },
     deleteKey(request, values, chance) {
         oneCondition(request, values, chance);
         if (has(request, 'recursive')) for (const each of conditions) delete request.headers[each];
@@ -169,6 +186,7 @@ const rules = {
             const written = new Set();
             body[branch] = (body[branch] ?? []).filter(operation => {
                 if (operation.put) keepToItsType(operation.put, chance);
+                if (operation.put?.session) delete operation.put.ttl;
                 const key = (operation.put ?? operation.delete)?.key;
                 const recursive = operation.delete?.recursive;
                 const what = recursive ? `${key}/` : key;

@@ -9,6 +9,8 @@ const durations = {
     ttl: ['1s', '15s', '60s', '1.5m', '24h'],
     leave_after: ['1s', '90s', '10m'],
     lock_delay: ['0s', '10ms', '1s'],
+    every: ['2s', '1h', '8784h'],
+    offset: ['0s', '1s'],
 };
 
 const unusual = fc.string({unit: 'grapheme', maxLength: 12});

@@ -588,6 +588,25 @@ void see_trees(Rounds& rounds) {
     rounds.see(desk, M::put, tag);
 }
 
+void see_runs(Rounds& rounds) {
+    using M = Method;
+    const std::string job = "/v1/runs/a";
+    Desk desk;
+    desk.gateway.raise_level();
+    const auto token = desk.put("/v1/locks/a?ttl=10s", R"({"once":"x"})")->json().at("token");
+    rounds.see(desk, M::get, "/v1/runs");
+    rounds.see(desk, M::get, job);
+    rounds.see(desk, M::remove, job);
+    desk.remove("/v1/locks/a?token=" + token.dump());
+    for (int i = 0; i < 2; ++i) rounds.see(desk, M::remove, job);
+    rounds.see(desk, M::get, job);
+    rounds.see_failures(desk, M::get, "/v1/runs");
+    for (const M method : {M::get, M::remove}) rounds.see_failures(desk, method, job);
+    const Desk::Headers used_key{{"idempotency-key", "k"}};
+    desk.put("/v1/config/other", "1", used_key);
+    rounds.see(desk, M::remove, job, "", used_key);
+}
+
 void see_schemas(Rounds& rounds) {
     using M = Method;
     const std::string target = "/v1/schemas/app/", numbers = R"({"type":"integer"})";
@@ -858,6 +877,7 @@ TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     see_history(rounds);
     see_points(rounds);
     see_trees(rounds);
+    see_runs(rounds);
     see_schemas(rounds);
     see_quotas(rounds);
     see_levels(rounds);
@@ -906,7 +926,7 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
         Desk desk;
         const std::string path = route.template_text();
         if (path.starts_with("/v1/access") || path == "/v1/history" || path == "/v1/lock-pause" ||
-            path == "/v1/apply" || path.starts_with("/v1/tags"))
+            path == "/v1/apply" || path.starts_with("/v1/tags") || path.starts_with("/v1/runs"))
             desk.gateway.raise_level();
         desk.transport.is_socket_operator = true;
         const auto [target, body] = testing::sample_of(route);

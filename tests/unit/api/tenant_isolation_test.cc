@@ -59,6 +59,8 @@ public:
         names["@own"] = set_up(Method::post, "/v1/sessions", R"({"name":"hidden"})")["id"];
         set_up(Method::put, "/v1/locks/t/lock", R"({"session":"@own","metadata":{"hidden":1}})");
         set_up(Method::put, "/v1/locks/t/busy?ttl=1m");
+        set_up(Method::put, "/v1/locks/t/job", R"({"session":"@own","once":"hidden"})");
+        set_up(Method::remove, "/v1/locks/t/job?session=@own&exit_code=0");
         set_up(Method::put, "/v1/schemas/t/typed/", R"({"title":"hidden"})");
         set_up(Method::put, "/v1/tags/hidden?prefix=t/");
         set_up(Method::put, "/v1/quotas/t/", R"({"keys":999})");
