@@ -2,11 +2,12 @@
 
 namespace gavel::cli {
 
-// What the process answers to its caller. The numbers from 115 up stay clear of what commands use
+// What the process answers to its caller. The numbers from 114 up stay clear of what commands use
 // themselves, as env(1) and timeout(1) do it.
 inline constexpr int exit_success = 0;
 inline constexpr int exit_else = 1;  // A transaction's condition did not hold.
 inline constexpr int exit_usage = 2;
+inline constexpr int exit_time_limit = 114;  // The command was stopped by --hold-at-most.
 // In place of exit_error, for those who ask for distinct codes.
 inline constexpr int exit_invalid = 115;
 inline constexpr int exit_limit = 116;

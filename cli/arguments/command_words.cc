@@ -125,8 +125,10 @@ CommandWords split_child_command(const CLI::App& command, Words words, std::size
     }
     const std::size_t lock = find_word(command, words, from);
     if (name != "lock" || lock == words.size()) return CommandWords{.own = std::move(words)};
-    // `gavel lock release deploy` must not run a program called deploy.
-    if (find_command(*find_command(*command.get_parent(), "locks"), words[lock]) != nullptr) {
+    // `gavel lock release deploy` must not run a program called deploy. But `jobs` is a common
+    // name for a lock.
+    if (words[lock] != "jobs" &&
+        find_command(*find_command(*command.get_parent(), "locks"), words[lock]) != nullptr) {
         throw CommandFailure("did you mean 'locks " + words[lock] +
                              "'? To use a lock with this name, put '--' before the command");
     }

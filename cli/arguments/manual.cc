@@ -22,6 +22,7 @@ constexpr std::array exit_codes{
           "txn: a condition was false, so the else branch ran. doctor: a problem was found. "
           "restart: nothing was restarted. ready, member can-stop: the answer is no."},
     Entry{"2", "Usage error, such as an unknown command or an invalid option."},
+    Entry{"114", "The command was stopped at the time limit of --hold-at-most."},
     Entry{"115 to 121",
           "Used instead of 125 with --exit-codes distinct. 115: invalid request. 116: limit or "
           "quota reached. 117: permission denied. 118: the outcome of a write is unknown. 119: no "
@@ -66,6 +67,9 @@ constexpr std::array environment{
     Entry{"GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN",
           "The lock and fencing token that --guard uses. gavel lock sets them for the command that "
           "it runs."},
+    Entry{"GAVEL_RUN_LABEL, GAVEL_RUN_ATTEMPT",
+          "The label of the run, and its attempt, counted from 1. gavel lock sets them with --once "
+          "or --every."},
     Entry{"GAVEL_SESSION",
           "The caller's own session, which gavel session end and gavel locks release end without "
           "waiting. gavel lock sets it for the command that it runs."},

@@ -11,6 +11,7 @@
 #include "cli/commands/guard.h"
 #include "cli/commands/key_calls.h"
 #include "cli/common/content_type.h"
+#include "cli/common/duration.h"
 #include "cli/exit_code.h"
 #include "cli/files/input.h"
 #include "cli/output/render.h"
@@ -65,6 +66,7 @@ struct PutOptions {
     std::string file{};
     std::string content_type{};
     std::string session{};
+    std::optional<std::chrono::milliseconds> ttl{};
     std::optional<std::uint64_t> if_revision{};
     bool if_absent = false;
     WriteOptions write{};
@@ -107,6 +109,7 @@ void put(const Context& context, const PutOptions& options) {
     Call call = write_call("PUT", key_target(options.key), value, content_type_of(options, value));
     call.headers.emplace_back(keep_type_header, options.content_type.empty() ? "true" : "false");
     if (!options.session.empty()) call.target += "?session=" + percent_encode(options.session);
+    if (options.ttl) call.target += "?ttl=" + format_duration(*options.ttl);
     if (options.if_revision || options.if_absent)
         add_condition(call, options.if_revision.value_or(0));
     apply_write_options(call, options.write, context);
@@ -142,6 +145,7 @@ void list(const Context& context, const ListOptions& options) {
         print_pages(context, {target, "items"},
                     {column("KEY", "key"), value_column(), column("REVISION", "revision"),
                      column("VERSION", "version"), column("MODIFIED", "modified_at"),
+                     duration_column("TTL", "ttl"), duration_column("EXPIRES IN", "expires_in"),
                      optional_column("IDENTITY", "identity"), column("AUTHOR", "author")},
                     "key");
     if (count == 0 && prefix.find_first_of("*?") != std::string::npos)
@@ -171,7 +175,8 @@ void add_put(Command& app) {
         {.group = HelpGroup::keys,
          .examples = "gavel put app/motd 'Hello'\n"
                      "gavel put app/db --file db.json --reason 'Raise the pool size'\n"
-                     "gavel put app/owner web-1 --if-absent"});
+                     "gavel put app/owner web-1 --if-absent\n"
+                     "gavel put app/maintenance on --ttl 2h"});
     auto& options = command.runs(put);
     command.add_argument("KEY", options.key, "Key to write");
     auto* value = command.add_option("VALUE", options.value,
@@ -187,8 +192,14 @@ void add_put(Command& app) {
         "Write only if the key was last modified at this revision; 0 means absent");
     command.add_flag("--if-absent", options.if_absent, "Write only if the key does not exist")
         ->excludes(revision);
-    command.add_name("--session", options.session,
-                     "Make the key ephemeral: it is deleted when this session ends");
+    auto* session =
+        command.add_name("--session", options.session,
+                         "Make the key ephemeral: it is deleted when this session ends");
+    command
+        .add_duration("--ttl", options.ttl,
+                      "Delete the key after this time; a put without --ttl makes it permanent",
+                      std::chrono::seconds{1}, std::chrono::days{366})
+        ->excludes(session);
     add_write_options(command, options.write);
 }
 

@@ -30,12 +30,12 @@ std::string history_target(const std::string& key) {
 
 void list_changes(const Context& context, const std::string& key,
                   std::optional<std::uint64_t> limit) {
-    ListPrinter printer(
-        context,
-        {column("REVISION", "revision"), column("CHANGE", "kind"), column("VERSION", "version"),
-         column("TIME", "time"), optional_column("IDENTITY", "identity"),
-         column("AUTHOR", "author"), column("REASON", "reason"), value_column()},
-        "revision");
+    ListPrinter printer(context,
+                        {column("REVISION", "revision"), Column{"CHANGE", kind_of_change},
+                         column("VERSION", "version"), column("TIME", "time"),
+                         duration_column("TTL", "ttl"), optional_column("IDENTITY", "identity"),
+                         column("AUTHOR", "author"), column("REASON", "reason"), value_column()},
+                        "revision");
     const auto read = [&](const std::string& target) {
         return read_list(context.client(), {target, "changes", limit},
                          [&printer](JsonView change) { printer.add(change); });

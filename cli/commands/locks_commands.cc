@@ -5,6 +5,7 @@
 #include "base/hex.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
+#include "cli/commands/job_commands.h"
 #include "cli/common/text.h"
 #include "cli/lock/handover.h"
 #include "cli/output/holders.h"
@@ -104,11 +105,22 @@ void print_explanation(const Context& context, JsonView lock) {
     }
 }
 
-void show_lock(const Context& context, const std::string& name) {
-    const auto lock = request(context, {.target = "/v1/locks/" + percent_encode(name)});
+struct ShowLockOptions {
+    std::string name{};
+    std::optional<std::uint64_t> runs{};
+};
+
+void show_lock(const Context& context, const ShowLockOptions& options) {
+    auto lock = request(context, {.target = "/v1/locks/" + percent_encode(options.name)});
+    if (lock.is_object() && context.format != Format::value) {
+        auto job = read_job(context, options.name, options.runs.value_or(10));
+        if (!job.is_null()) lock["job"] = std::move(job);
+    }
     const JsonDocument document = JsonDocument::of(lock);
-    print_result(context, lock, holder_tokens(document.root()),
-                 [&] { print_explanation(context, document.root()); });
+    print_result(context, lock, holder_tokens(document.root()), [&] {
+        print_explanation(context, document.root());
+        if (lock.contains("job")) print_job(context, document.root()["job"]);
+    });
 }
 
 struct ReleaseOptions {
@@ -231,11 +243,15 @@ void add_locks_commands(Command& app) {
     auto& ls = group.add_command("ls", "List locks");
     ls.add_option("PREFIX", ls.runs(list_locks), "Prefix of the lock names (default: all locks)");
 
-    auto& show_command = group.add_command("show", "Show the holders and waiters of a lock");
-    show_command.add_argument("NAME", show_command.runs(show_lock), "Name of the lock");
+    auto& show_command =
+        group.add_command("show", "Show the holders, waiters and recent runs of a lock");
+    auto& show = show_command.runs(show_lock);
+    show_command.add_argument("NAME", show.name, "Name of the lock");
+    show_command.add_number("--runs", show.runs, "Number of runs to show (default: 10)", 1);
 
     add_release(group);
     add_break(group);
+    add_job_commands(group);
     group
         .add_command("resume", "End the pause in granting locks that follows a restore",
                      {.footer = "Run this only when no client from before the restore is still "

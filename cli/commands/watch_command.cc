@@ -28,6 +28,7 @@
 #include "cli/commands.h"
 #include "cli/commands/watch_stream.h"
 #include "cli/common/content_type.h"
+#include "cli/common/duration.h"
 #include "cli/common/json.h"
 #include "cli/common/json_view.h"
 #include "cli/common/text.h"
@@ -437,6 +438,7 @@ private:
             if (data["encoding"].exists()) return value_cell(data, value_columns_in_line);
             return printable_start(embedded_value(data), value_columns_in_line);
         }
+        if (type == "delete" && data["expired"].is_true()) return "expired";
         if (type == "lock") {
             return lock_account_of(data);
         }
@@ -456,8 +458,9 @@ private:
         std::string line;
         if (context_.format == Format::value) {
             if (type == "delete")
-                context_.say(name_of(data) + " was deleted at revision " +
-                             std::to_string(revision));
+                context_.say(name_of(data) +
+                             (data["expired"].is_true() ? " expired" : " was deleted") +
+                             " at revision " + std::to_string(revision));
             auto exact = exact_value(data);
             line = exact ? *std::move(exact) : embedded_value(data);
         } else if (context_.format != Format::table) {
@@ -469,6 +472,8 @@ private:
             append_printable(line, name_of(data));
             if (!what.empty()) line += "  ";
             append_printable(line, what);
+            if (data["ttl"].exists())
+                append_printable(line, "  (TTL " + brief_duration(data["ttl"].text()) + ')');
         }
         context_.out << line << '\n';
     }
@@ -507,6 +512,8 @@ private:
                 {"GAVEL_KEY", name_of(data)},
                 {"GAVEL_REVISION", std::to_string(event.revision)},
                 {"GAVEL_SNAPSHOT", of_snapshot ? "true" : "false"},
+                {"GAVEL_KEY_TTL", data["ttl"].text()},
+                {"GAVEL_KEY_EXPIRED", data["expired"].is_true() ? "true" : ""},
                 {"GAVEL_LOCK", data["lock"].text()},
                 {"GAVEL_TOKEN", data["token"].text()},
                 {"GAVEL_EVENT_SESSION", data["session"].text()},
@@ -595,6 +602,8 @@ void add_watch_command(Command& app) {
              "  GAVEL_KEY            Name of the key, lock or member\n"
              "  GAVEL_REVISION       Revision of the change\n"
              "  GAVEL_SNAPSHOT       true for the initial state (--snapshot), otherwise false\n"
+             "  GAVEL_KEY_TTL        TTL of the key, such as 30s\n"
+             "  GAVEL_KEY_EXPIRED    true if the key was deleted because its TTL ended\n"
              "  GAVEL_LOCK           Name of the lock\n"
              "  GAVEL_TOKEN          Fencing token of the lock\n"
              "  GAVEL_EVENT_SESSION  Session that owns the lock or ephemeral key\n"

@@ -22,4 +22,15 @@ std::string format_duration(std::chrono::milliseconds duration) {
     return std::to_string(count) + "ms";
 }
 
+std::string brief_duration(const std::string& text) {
+    using namespace std::chrono;
+    const auto duration = parse_duration(text);
+    if (!duration || *duration < minutes{1}) return text;
+    const bool has_hours = *duration >= hours{1};
+    const milliseconds unit = has_hours ? hours{1} : minutes{1};
+    const milliseconds rest = *duration % unit - *duration % (unit / 60);
+    return std::to_string(*duration / unit) + (has_hours ? 'h' : 'm') +
+           (rest.count() > 0 ? format_duration(rest) : "");
+}
+
 }  // namespace gavel::cli

@@ -95,7 +95,8 @@ void add_export_command(Command& app) {
                     "Export the tree as of this revision, time or tag")
         ->type_name("POINT")
         ->excludes(watch);
-    command.add_flag("--ephemeral", options.with_ephemeral, "Include ephemeral keys");
+    command.add_flag("--ephemeral", options.with_ephemeral,
+                     "Include ephemeral keys and keys with a TTL");
     command
         .add_list("--require", options.required,
                   "Refuse a tree that lacks this key, given relative to PREFIX; repeatable")

@@ -78,7 +78,8 @@ bool TreeMirror::on_event(SseEvent event) {
                                          "'; upgrade " + stream_.client().present().url()};
             return false;
         }
-        if (event.type == "delete" || (!with_ephemeral_ && data["session"].exists())) value.reset();
+        const bool is_ephemeral = data["session"].exists() || data["ttl"].exists();
+        if (event.type == "delete" || (!with_ephemeral_ && is_ephemeral)) value.reset();
         changes_.emplace_back(key.substr(prefix_.size()), std::move(value));
     }
     if (event.type == "bookmark" && !data["snapshot"].is_true()) stream_.on_caught_up();

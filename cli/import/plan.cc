@@ -88,6 +88,8 @@ void compare_with_existing(ImportPlan& plan, const ImportRules& rules, JsonView 
         plan.keys.erase(found);
     } else if (item["session"].exists()) {
         plan.different.push_back(name + ": the existing key is ephemeral");
+    } else if (item["ttl"].exists()) {
+        plan.different.push_back(name + ": the existing key has a TTL");
     } else if (flags != std::to_string(key.flags)) {
         plan.different.push_back(name + ": the existing key has different flags");
     } else if (!has_same_value) {

@@ -20,6 +20,7 @@
 #include "cli/lock/handover.h"
 #include "cli/lock/lease.h"
 #include "cli/lock/lock_wait.h"
+#include "cli/lock/runs.h"
 #include "cli/lock/session_keeper.h"
 #include "cli/lock/supervisor.h"
 #include "cli/process/child.h"
@@ -50,6 +51,8 @@ struct LockOptions {
     bool shared = false;
     std::optional<std::uint64_t> limit{};  // How many may share it.
     OnLost on_lost = OnLost::term;
+    RunOptions run{};
+    std::optional<milliseconds> time_limit{};
 };
 
 // "web-1:4711": what others see as the holder.
@@ -74,10 +77,10 @@ nlohmann::json session_metadata(const std::vector<std::string>& command) {
 // bash's $(…), the command could not ask for it later.
 bool others_may_need_the_terminal() {
     const auto is_pipe = [](int descriptor) {
-        struct stat output {};
+        struct stat output{};
         return ::fstat(descriptor, &output) == 0 && S_ISFIFO(output.st_mode);
     };
-    struct sigaction asking {};
+    struct sigaction asking{};
     return (is_pipe(STDOUT_FILENO) || is_pipe(STDERR_FILENO)) &&
            ::sigaction(SIGTTIN, nullptr, &asking) == 0 && asking.sa_handler != SIG_IGN;
 }
@@ -85,6 +88,12 @@ bool others_may_need_the_terminal() {
 // The token file has come to hold the token of another identity than the session's.
 bool is_not_the_owners(const Failure& failure) {
     return text_of(nlohmann::json::parse(failure.body, nullptr, false), "reason") == "not-owner";
+}
+
+Result<HttpResponse, Failure> call_briefly(Client& client, Call call) {
+    call.patience = tidy_patience;
+    call.attempt_limit = tidy_attempt_limit;
+    return client.call(call);
 }
 
 class LockRun {
@@ -121,28 +130,44 @@ private:
                                .no_wait = options_.no_wait,
                                .shared = options_.shared,
                                .limit = options_.limit,
+                               .run = options_.run,
                                .enclosing_sessions = context_.enclosing_sessions},
-                              [this](const std::string& held) { messages_.say(held); });
+                              [this](const std::string& held) { report_waiting(held); });
             if (end.kind != LockWaitEnd::Kind::session_ended) return finish(end);
-            messages_.say("session " + session_ +
-                          " ended while waiting for the lock; queueing again with a new session");
+            report_waiting("session " + session_ +
+                           " ended while waiting for the lock; queueing again with a new session");
             keeper_.reset();
         }
     }
 
-    // How it ends when there is no session to wait with. An outage is waited out if the user has
-    // set a timeout, or if the wait has already begun.
+    // A run may yet be skipped, and cron would mail whatever it has printed.
+    void report_waiting(const std::string& message) {
+        if (!options_.run.is_run()) messages_.say(message);
+    }
+
+    // Returns how long an outage at the start is waited out, if at all.
+    std::optional<milliseconds> initial_patience() const {
+        if (options_.run.is_run() && !options_.timeout && !options_.no_wait)
+            return options_.run.outage_patience();
+        return options_.timeout;
+    }
+
+    // How it ends when there is no session to wait with. Once the wait has begun, only the user's
+    // timeout limits an outage.
     std::optional<LockWaitEnd> open_session() {
-        const bool is_patient = deadline_ || !session_.empty();
+        auto deadline = deadline_;
+        if (const auto patience = initial_patience(); patience && !deadline && session_.empty())
+            deadline = Clock::now() + *patience;
+        const bool is_patient = deadline || !session_.empty();
         session_.clear();
         for (bool has_told = false;;) {
             const auto failure = try_to_open_session();
             if (!failure) return std::nullopt;
             if (!is_patient || !failure->is_outage()) return LockWaitEnd{.failure = *failure};
-            const auto left = deadline_ ? std::chrono::ceil<milliseconds>(*deadline_ - Clock::now())
-                                        : milliseconds::max();
+            const auto left = deadline ? std::chrono::ceil<milliseconds>(*deadline - Clock::now())
+                                       : milliseconds::max();
             if (left > outage_pause && !std::exchange(has_told, true))
-                messages_.say("waiting for the cluster: " + describe(*failure));
+                report_waiting("waiting for the cluster: " + describe(*failure));
             if (!client_.pause(std::clamp(left, milliseconds{0}, outage_pause)))
                 return LockWaitEnd{.kind = LockWaitEnd::Kind::interrupted};
             if (left <= outage_pause)
@@ -175,7 +200,10 @@ private:
     int finish(const LockWaitEnd& end) {
         switch (end.kind) {
             case LockWaitEnd::Kind::granted:
-                return run_command(end.token);
+                return run_command(end);
+            case LockWaitEnd::Kind::skipped:
+                leave(Farewell::quiet);
+                return exit_success;
             case LockWaitEnd::Kind::busy:
                 give_up(exit_with(exit_busy, busy_sentence(end.failure)));
             case LockWaitEnd::Kind::timed_out:
@@ -207,7 +235,7 @@ private:
 
     std::string outage_sentence(const Failure& last) const {
         const bool is_silence = last.status == 0 || last.is_foreign;
-        return "the cluster is unavailable after " + format_duration(*options_.timeout) +
+        return "the cluster is unavailable after " + format_duration(*initial_patience()) +
                ", so the command was not started: " +
                (is_silence ? "no member responded" : last.code);
     }
@@ -228,20 +256,21 @@ private:
         throw CommandFailure(failure);
     }
 
-    int run_command(std::uint64_t token) {
+    int run_command(const LockWaitEnd& grant) {
+        token_ = grant.token;
         if (!renew_late_lease()) stop({.code = "interrupted"});
         // Whoever stops us stops the keep-alives: the command must not go on without them.
         SignalQueue signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGCONT, SIGCHLD,
                              SIGPIPE, SIGTTOU, SIGTTIN, SIGTSTP},
                             SignalQueue::Ignored::is_passed_on);
-        keeper_->look_out_with(lookout_.emplace(options_.name, session_, token));
-        int code = exit_error;
+        keeper_->look_out_with(lookout_.emplace(options_.name, session_, token_));
         try {
-            code = run_child(token, signals);
+            end_ = run_child(grant, signals);
         } catch (const CommandFailure&) {
             leave();
             throw;
         }
+        const int code = end_->is_lock_lost ? exit_lock_lost : end_->exit_code;
         const Lease lease = keeper_->lease();
         if (!leave() || is_released_by_command_) return code;
         if (lease.ended_by.empty() && !lookout_->account().empty())
@@ -275,7 +304,7 @@ private:
         return exit_with(exit_lock_lost, "lock lost before the command was started");
     }
 
-    int run_child(std::uint64_t token, SignalQueue& signals) {
+    CommandEnd run_child(const LockWaitEnd& grant, SignalQueue& signals) {
         const bool share_terminal = others_may_need_the_terminal();
         const auto decision =
             judge_loss(keeper_->lease(), options_.on_lost, LossStage::held, {}, BootClock::now());
@@ -284,9 +313,13 @@ private:
         auto sessions = context_.enclosing_sessions;
         sessions.push_back(session_);
         environment.insert({{"GAVEL_LOCK_NAME", options_.name},
-                            {"GAVEL_LOCK_TOKEN", std::to_string(token)},
+                            {"GAVEL_LOCK_TOKEN", std::to_string(grant.token)},
                             {"GAVEL_SESSION", session_},
                             {"GAVEL_ENCLOSING_SESSIONS", join_list(sessions, ",")}});
+        if (options_.run.is_run()) {
+            environment.insert({{"GAVEL_RUN_LABEL", grant.label},
+                                {"GAVEL_RUN_ATTEMPT", std::to_string(grant.attempt)}});
+        }
         const Lease lease = keeper_->lease();
         Warden warden({.session = session_,
                        .stop_signal = signal_when_we_die(),
@@ -299,16 +332,17 @@ private:
                                              .signal_when_parent_dies = signal_when_we_die(),
                                              .take_terminal = true,
                                              .warden = &warden}));
-        const int code = supervise(running, warden, signals, *keeper_,
-                                   {.lock = options_.name,
-                                    .session = session_,
-                                    .on_lost = options_.on_lost,
-                                    .within_another = !context_.held_lock.empty(),
-                                    .within_a_watch = ::getenv("GAVEL_EVENT") != nullptr,
-                                    .shares_terminal = share_terminal},
-                                   messages_);
+        const CommandEnd end = supervise(running, warden, signals, *keeper_,
+                                         {.lock = options_.name,
+                                          .session = session_,
+                                          .on_lost = options_.on_lost,
+                                          .within_another = !context_.held_lock.empty(),
+                                          .within_a_watch = ::getenv("GAVEL_EVENT") != nullptr,
+                                          .shares_terminal = share_terminal,
+                                          .time_limit = options_.time_limit},
+                                         messages_);
         is_released_by_command_ = warden.is_released();
-        return code;
+        return end;
     }
 
     int signal_when_we_die() const {
@@ -323,6 +357,51 @@ private:
         return 0;
     }
 
+    // The release of a run reports its result. A plain release records an interruption, and so does
+    // the end of the session, which therefore needs no patience.
+    Result<HttpResponse, Failure> release(Client& client) {
+        Call call = release_lock_call(options_.name, session_);
+        if (!options_.run.is_run() || (end_ && end_->was_interrupted))
+            return call_briefly(client, call);
+        if (!end_) {
+            call.target += "&started=false";
+            return call_through_outage(client, call, ttl_);
+        }
+        const std::string code = std::to_string(end_->exit_code);
+        call.target += "&exit_code=" + code;
+        // A new leader restarts the TTL, so the session outlives an outage of any length.
+        auto released =
+            call_through_outage(client, call, std::max(ttl_, options_.run.outage_patience()));
+        if (released) return released;
+        const Failure& failure = released.error();
+        const bool may_be_recorded = failure.was_in_doubt && !failure.is_outage();
+        if (!may_be_recorded || !has_recorded_exit_code(client, options_.name, token_)) {
+            messages_.say("could not record the exit code " + code +
+                              ", so the run may count as interrupted: " + describe(failure),
+                          Tone::bad);
+        }
+        return released;
+    }
+
+    // A signal ends the repeats, but not the first try.
+    Result<HttpResponse, Failure> call_through_outage(Client& client, const Call& call,
+                                                      milliseconds patience) const {
+        const auto deadline = Clock::now() + patience;
+        auto response = call_briefly(client, call);
+        while (!response && response.error().is_outage() && Clock::now() < deadline &&
+               client_.pause(outage_pause)) {
+            response = call_briefly(client, call);
+            // A refusal no longer shows that the lock was lost while the command ran.
+            if (!response) response = in_doubt(response.error());
+        }
+        return response;
+    }
+
+    static Failure in_doubt(Failure failure) {
+        failure.was_in_doubt = true;
+        return failure;
+    }
+
     // What was not got needs no word about what lapses by itself.
     enum class Farewell { told, quiet };
 
@@ -330,16 +409,13 @@ private:
     // been lost.
     bool leave(Farewell farewell = Farewell::told) {
         const bool was_over = keeper_ && keeper_->lease().is_over();
-        keeper_.reset();
+        // The session of a run must live until its result is recorded.
+        if (!options_.run.is_run()) keeper_.reset();
         if (session_.empty()) return false;
         Client client(context_.endpoints);  // One that no signal interrupts.
-        const auto tidy = [&client](Call call) {
-            call.patience = tidy_patience;
-            call.attempt_limit = tidy_attempt_limit;
-            return client.call(call);
-        };
-        const auto released = tidy(release_lock_call(options_.name, session_));
-        const auto ended = tidy(end_session_call(session_));
+        const auto released = release(client);
+        keeper_.reset();
+        const auto ended = call_briefly(client, end_session_call(session_));
         const bool is_anothers = (!ended && is_not_the_owners(ended.error())) ||
                                  (!released && is_not_the_owners(released.error()));
         // An identity that was thrown out is forbidden to end a session that is no more.
@@ -382,6 +458,8 @@ private:
     Client client_;
     std::optional<Clock::time_point> deadline_{};
     std::string session_{};
+    std::uint64_t token_ = 0;
+    std::optional<CommandEnd> end_{};  // This is set once the command has run.
     bool is_released_by_command_ = false;
     std::optional<BreakDetector> lookout_{};  // Once the command is to run.
     std::optional<SessionKeeper> keeper_{};
@@ -391,6 +469,7 @@ private:
 int run_under_lock(const Context& context, const LockOptions& options) {
     if (context.command.empty())
         throw UsageError{"lock: missing the command to run; use gavel lock NAME -- COMMAND"};
+    validate_run_options(options.run);
     // Standard error may be slow. By then the session has ended, and signals act again.
     MessageQueue messages(context.err, context.err_color);
     int code = exit_error;
@@ -414,13 +493,19 @@ void add_lock_command(Command& app) {
          .child_mark = "--",
          .reports_omissions = false,
          .examples = "gavel lock deploy -- ./deploy.sh\n"
-                     "gavel lock nightly-report --no-wait -- ./report.sh\n"
+                     "gavel lock nightly-report --every 24h --hold-at-most 1h -- ./report.sh\n"
+                     "gavel lock migrate --once v42 --attempts 3 -- ./migrate.sh\n"
                      "gavel lock builds --limit 3 --timeout 10m -- make",
          .footer =
              "The command receives GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN (the fencing token) and\n"
              "GAVEL_SESSION in its environment, and uses the same cluster and credentials.\n"
              "If the lock is lost, all of its processes are stopped. The '--' before the\n"
-             "command is optional. Exit code: that of the command, or 122 if the lock was lost.",
+             "command is optional. Exit code: that of the command, or 122 if the lock was lost.\n"
+             "\n"
+             "A lock alone does not keep a later host from repeating a job. With --once or\n"
+             "--every, the cluster records each run, and the other hosts exit with 0 and print\n"
+             "nothing. The command also receives GAVEL_RUN_LABEL and GAVEL_RUN_ATTEMPT. gavel\n"
+             "starts it at most once: a further attempt goes to a host that waits or asks later.",
          .manual =
              "Creates a session, waits in the lock's queue and runs the command, then releases the "
              "lock and ends the session. Keep-alives are sent every third of the TTL, and at least "
@@ -435,9 +520,9 @@ void add_lock_command(Command& app) {
         "--ttl", options.ttl,
         "Session TTL: the lock is released this long after the last keep-alive (default: 15s)",
         std::chrono::seconds{1}, std::chrono::hours{24});
-    command.add_flag("--shared", options.shared, "Acquire the lock in shared mode");
-    command.add_number("--limit", options.limit, "Allow at most this many holders (a semaphore)",
-                       1);
+    auto* shared = command.add_flag("--shared", options.shared, "Acquire the lock in shared mode");
+    auto* limit = command.add_number("--limit", options.limit,
+                                     "Allow at most this many holders (a semaphore)", 1);
     auto* timeout = command.add_duration(
         "--timeout", options.timeout,
         "Wait this long, also through an outage; exit with 124 if the lock is still held");
@@ -449,6 +534,13 @@ void add_lock_command(Command& app) {
         "--on-lost", options.on_lost,
         {{"term", OnLost::term}, {"kill", OnLost::kill}, {"none", OnLost::none}},
         "Signal for the command if the lock is lost; term is followed by kill (default: term)");
+    command.add_duration(
+        "--hold-at-most", options.time_limit,
+        "Stop the command and all its processes after this time, and exit with 114",
+        milliseconds{1});
+    add_run_options(command, options.run);
+    for (const char* run_flag : {"--once", "--every"})
+        command.get_option(run_flag)->excludes(shared)->excludes(limit);
 }
 
 }  // namespace gavel::cli

@@ -39,10 +39,15 @@ std::string held_sentence(const LockWait& wait, const Failure& failure) {
     return sentence;
 }
 
-LockWaitEnd read_grant(const HttpResponse& answer) {
+LockWaitEnd read_grant(const LockWait& wait, const HttpResponse& answer) {
     const auto grant = parse_json(answer.body);
     if (grant.is_object() && grant.contains("token") && grant["token"].is_number_unsigned()) {
-        return {.kind = EndKind::granted, .token = grant["token"].get<std::uint64_t>()};
+        const std::string label = text_of(grant, "label");
+        if (wait.run.is_run() && label.empty()) return {.failure = runs_unsupported()};
+        return {.kind = EndKind::granted,
+                .token = grant["token"].get<std::uint64_t>(),
+                .label = label,
+                .attempt = number_in(grant, "attempt")};
     }
     return {.kind = EndKind::failed,
             .failure = {.status = answer.status,
@@ -102,6 +107,7 @@ Call acquire_call(const LockWait& wait, milliseconds how_long, const Scout& scou
     nlohmann::json body{{"session", wait.session}};
     if (wait.shared) body["mode"] = "shared";
     if (wait.limit) body["limit"] = *wait.limit;
+    write_run_options(body, wait.run);
     // A member that falls silent must leave time to hear of the grant from another one.
     const milliseconds share = std::max(how_long / 2, answer_time);
     const bool leaves_time = wait.deadline && scout.has_time_in(how_long - share);
@@ -142,6 +148,9 @@ std::optional<Failure> find_deadlock(Client& client, const LockWait& wait, const
 std::optional<LockWaitEnd> judge(const LockWait& wait, const Failure& failure) {
     if (failure.code == "interrupted") return LockWaitEnd{.kind = EndKind::interrupted};
     if (failure.code == "session-not-found") return LockWaitEnd{.kind = EndKind::session_ended};
+    if (failure.code == "already-run") return LockWaitEnd{.kind = EndKind::skipped};
+    if (wait.run.is_run() && is_refusal_of_runs(failure))
+        return LockWaitEnd{.failure = runs_unsupported()};
     // It was granted, and lost again before anybody could say so.
     if (failure.code == "stale-token") return LockWaitEnd{.kind = EndKind::lost};
     if (failure.code == "lock-held") {
@@ -159,7 +168,7 @@ LockWaitEnd conclude_at_deadline(Client& client, const LockWait& wait, const Sco
     call.patience = account_time;
     call.attempt_limit = account_time / 2;
     const auto answer = client.call(call);
-    if (answer) return read_grant(*answer);
+    if (answer) return read_grant(wait, *answer);
     const Failure& failure = answer.error();
     if (failure.code == "lock-held") return {.kind = EndKind::timed_out, .failure = failure};
     if (failure.is_outage()) return {.kind = EndKind::outage, .failure = failure};
@@ -179,7 +188,7 @@ LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
         const Call call = acquire_call(wait, how_long, scout);
         const auto sent = Clock::now();
         const auto answer = wait.no_wait ? client.call(call) : client.attempt(call);
-        if (answer) return read_grant(*answer);
+        if (answer) return read_grant(wait, *answer);
         const Failure& failure = answer.error();
         const bool held = failure.code == "lock-held";
         if (held && !told) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/client/client.h"
+#include "cli/lock/runs.h"
 
 namespace gavel::cli {
 
@@ -17,7 +18,8 @@ struct LockWait {
     std::optional<std::chrono::steady_clock::time_point> deadline{};  // None: for ever.
     bool no_wait = false;
     bool shared = false;
-    std::optional<std::uint64_t> limit{};           // How many may share it.
+    std::optional<std::uint64_t> limit{};  // How many may share it.
+    RunOptions run{};
     std::vector<std::string> enclosing_sessions{};  // These cannot release before this wait ends.
     // How long one request is left open. A place in the queue belongs to the session, so a repeat
     // through another member keeps it, and a member that has fallen silent costs no more than this.
@@ -27,10 +29,23 @@ struct LockWait {
 
 struct LockWaitEnd {
     // `timed_out` means that the lock was held at the deadline, and `outage` that no member told.
-    enum class Kind { granted, busy, timed_out, outage, interrupted, session_ended, lost, failed };
+    // `skipped` means that the label may have no further run.
+    enum class Kind {
+        granted,
+        skipped,
+        busy,
+        timed_out,
+        outage,
+        interrupted,
+        session_ended,
+        lost,
+        failed
+    };
     Kind kind = Kind::failed;
     std::uint64_t token = 0;  // Of a grant.
-    Failure failure{};        // This is the last one, unless the lock was granted.
+    std::string label{};      // This and the attempt are set if the grant is a run.
+    std::uint64_t attempt = 0;
+    Failure failure{};  // This is the last one, unless the lock was granted.
 };
 
 // Waits in the queue of a lock until it is granted. `on_held` gets one sentence that says who

@@ -11,6 +11,7 @@
 
 #include "base/descriptor.h"
 #include "base/invariant.h"
+#include "cli/common/duration.h"
 #include "cli/exit_code.h"
 #include "cli/lock/jeopardy.h"
 #include "cli/process/job_monitors.h"
@@ -54,6 +55,35 @@ private:
     const Descriptor fd_;
 };
 
+// Stops all processes of a command that runs for too long. The lock is held until they have exited.
+class TimeLimit {
+public:
+    explicit TimeLimit(std::optional<std::chrono::milliseconds> limit)
+        : limit_(limit.value_or(std::chrono::milliseconds{0})),
+          due_(limit ? BootClock::now() + *limit : BootClock::time_point::max()) {}
+
+    void enforce(Warden& warden, MessageQueue& messages) {
+        constexpr std::chrono::milliseconds longest_grace = std::chrono::seconds{10};
+        const auto now = BootClock::now();
+        if (now < due_ || !warden.has_processes()) return;
+        signal_ = is_reached() ? SIGKILL : SIGTERM;
+        warden.stop(signal_);
+        messages.say("the time limit of " + format_duration(limit_) + " was reached; " +
+                         (has_killed() ? "killing the command" : "sending SIGTERM to the command"),
+                     Tone::bad);
+        due_ = has_killed() ? BootClock::time_point::max() : now + std::min(limit_, longest_grace);
+    }
+
+    BootClock::time_point due() const { return due_; }
+    bool is_reached() const { return signal_ != 0; }
+    bool has_killed() const { return signal_ == SIGKILL; }
+
+private:
+    const std::chrono::milliseconds limit_;
+    BootClock::time_point due_;
+    int signal_ = 0;  // This is the last one that was sent.
+};
+
 // What a script starts with & ignores INT and reads no terminal. It must leave the script its own.
 bool may_take_terminal() { return !is_ignored(SIGINT) || ::isatty(STDIN_FILENO) == 1; }
 
@@ -70,21 +100,20 @@ public:
           is_run_by_gavel_(tenure.within_another || tenure.within_a_watch),
           shares_terminal_(tenure.shares_terminal),
           messages_(messages),
-          jeopardy_(tenure.lock, tenure.session, tenure.on_lost) {}
+          jeopardy_(tenure.lock, tenure.session, tenure.on_lost),
+          time_limit_(tenure.time_limit) {}
 
-    int run() {
+    CommandEnd run() {
         for (;;) {
             pass_signals_on();
             // The lease comes before the child is woken from a stop: it must not run without it.
             judge();
+            time_limit_.enforce(warden_, messages_);
             look_for_survivors();
             if (const auto code = child_.poll()) {
                 if (warden_.was_killed())
                     messages_.say("killed the command, because lock-warden was killed", Tone::bad);
-                if (!awaits_others(*code))
-                    return stage_ == LossStage::held && !warden_.has_killed()
-                               ? cut_short_.value_or(*code)
-                               : exit_lock_lost;
+                if (!awaits_others(*code)) return conclude(*code);
                 wait();
             } else if (may_take_terminal() && child_.give_terminal()) {
                 given_ = BootClock::now();
@@ -98,6 +127,19 @@ public:
     }
 
 private:
+    CommandEnd conclude(int code) const {
+        const bool is_lost = stage_ != LossStage::held || has_killed_for_the_lease();
+        if (time_limit_.is_reached())
+            return {.exit_code = exit_time_limit, .is_lock_lost = is_lost};
+        return {.exit_code = cut_short_.value_or(code),
+                .is_lock_lost = is_lost,
+                .was_interrupted = is_lost && on_lost_ != OnLost::none};
+    }
+
+    bool has_killed_for_the_lease() const {
+        return warden_.has_killed() && !time_limit_.has_killed();
+    }
+
     // The lock covers what the child has left in the Unix session. Unless the child has succeeded,
     // the lock covers all its descendants.
     bool awaits_others(int code) {
@@ -110,7 +152,8 @@ private:
                 warden_.signal_other_groups(termination_);
             // Only the exit code shows a Ctrl-C that reached the child through the terminal.
             const bool has_succeeded = code == exit_success && termination_ != SIGTERM;
-            if (!has_succeeded && stage_ == LossStage::held) warden_.terminate_detached();
+            if (!has_succeeded && stage_ == LossStage::held && !time_limit_.is_reached())
+                warden_.terminate_detached();
         }
         if (!warden_.has_processes()) return false;
         if (stage_ == LossStage::lost && (!killed_at_ || told_of_survivors_)) return false;
@@ -193,7 +236,7 @@ private:
         }
         Lease lease = keeper_.lease();
         // A keep-alive that is confirmed afterwards brings nobody back.
-        if (warden_.has_killed()) lease.confirmed = BootClock::now() - lease.ttl;
+        if (has_killed_for_the_lease()) lease.confirmed = BootClock::now() - lease.ttl;
         const auto now = BootClock::now();
         const auto decision = judge_loss(lease, on_lost_, stage_, next_look_, now);
         if (decision.signal != 0) warden_.stop(decision.signal);
@@ -245,7 +288,7 @@ private:
         messages_.write_pending();
         if (messages_.has_pending())
             wake_up_ = std::min(wake_up_, BootClock::now() + between_tries);
-        timer_.set(wake_up_);
+        timer_.set(std::min(wake_up_, time_limit_.due()));
         std::array<pollfd, 3> sources{{{.fd = signals_.fd(), .events = POLLIN, .revents = 0},
                                        {.fd = timer_.fd(), .events = POLLIN, .revents = 0},
                                        {.fd = keeper_.fd(), .events = POLLIN, .revents = 0}}};
@@ -289,6 +332,7 @@ private:
     MessageQueue& messages_;
     BootTimer timer_{};
     Jeopardy jeopardy_;
+    TimeLimit time_limit_;
     int termination_ = 0;  // This is the last SIGTERM or SIGHUP that was forwarded.
     std::optional<BootClock::time_point> ended_at_{};  // Of the child; its group may go on.
     std::optional<BootClock::time_point> killed_at_{};
@@ -304,11 +348,11 @@ private:
 
 }  // namespace
 
-int supervise(Child& child, Warden& warden, SignalQueue& signals, const SessionKeeper& keeper,
-              const Tenure& tenure, MessageQueue& messages) {
-    const int code = Supervisor(child, warden, signals, keeper, tenure, messages).run();
+CommandEnd supervise(Child& child, Warden& warden, SignalQueue& signals,
+                     const SessionKeeper& keeper, const Tenure& tenure, MessageQueue& messages) {
+    const CommandEnd end = Supervisor(child, warden, signals, keeper, tenure, messages).run();
     child.take_terminal_back();
-    return code;
+    return end;
 }
 
 int wait_for(Child& child, SignalQueue& signals, int& signalled) {

@@ -5,6 +5,7 @@
 #include <ostream>
 #include <utility>
 
+#include "cli/common/duration.h"
 #include "cli/common/json.h"
 #include "cli/output/value.h"
 
@@ -38,6 +39,14 @@ Column column_or(std::string heading, std::string member, std::string otherwise)
 
 Column optional_column(std::string heading, std::string member) {
     return {std::move(heading), column({}, std::move(member)).cell, {}, true};
+}
+
+Column duration_column(std::string heading, std::string member) {
+    auto cell = [member = std::move(member)](JsonView item) {
+        const JsonView duration = item[member];
+        return duration.exists() ? brief_duration(duration.text()) : std::string();
+    };
+    return {std::move(heading), std::move(cell), {}, true};
 }
 
 ListPrinter::ListPrinter(const Context& context, std::vector<Column> columns, std::string name)

@@ -30,6 +30,8 @@ Column column(std::string heading, std::string member,
 Column column_or(std::string heading, std::string member, std::string otherwise);
 // A list omits this column if no item has the member.
 Column optional_column(std::string heading, std::string member);
+// This is an optional column for a duration.
+Column duration_column(std::string heading, std::string member);
 
 // A list in the format asked for: a table with `columns`; one array; one item a line; or the member
 // `name` of each item, one a line.

@@ -168,8 +168,9 @@ private:
 }  // namespace
 
 void add_deploy_options(Command& command, DeployOptions& options) {
-    command.add_flag("--prune", options.prunes,
-                     "Delete the keys that the source lacks, except ephemeral ones");
+    command.add_flag(
+        "--prune", options.prunes,
+        "Delete the keys that the source lacks, except ephemeral ones and those with a TTL");
     command.add_flag("--dry-run", options.is_dry_run,
                      "Show what would change, and fail if the real run would");
     command.add_flag("--exit-code", options.exits_on_difference,

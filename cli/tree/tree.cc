@@ -14,7 +14,8 @@ namespace {
 
 bool is_left_out(JsonView item, const TreeReading& reading) {
     if (reading.with_ephemeral) return false;
-    return item["session"].exists() || (!reading.with_held && item["consul"]["session"].exists());
+    return item["session"].exists() || item["ttl"].exists() ||
+           (!reading.with_held && item["consul"]["session"].exists());
 }
 
 }  // namespace

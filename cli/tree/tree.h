@@ -23,7 +23,7 @@ struct Tree {
 };
 
 struct TreeReading {
-    bool with_ephemeral = false;
+    bool with_ephemeral = false;  // This includes the keys with a TTL.
     // A permanent key that a Consul session holds has a value to deliver, but an apply leaves it.
     bool with_held = false;
     bool with_values = true;  // Without values, only the names and the content types are read.
