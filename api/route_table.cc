@@ -37,7 +37,7 @@ constexpr std::string_view session_pages[] = {"consistency", "min_revision", "li
                                               "match"};
 constexpr std::string_view key_read[] = {"consistency", "min_revision", "meta",
                                          "wait",        "revision",     "values"};
-constexpr std::string_view key_put[] = {"session"};
+constexpr std::string_view key_put[] = {"session", "ttl"};
 constexpr std::string_view key_remove[] = {"recursive", "atomic", "dry_run"};
 constexpr std::string_view watches[] = {"prefix",        "key",         "locks",    "members",
                                         "since",         "snapshot",    "wait",     "values",

@@ -26,6 +26,7 @@ struct LockView {
 struct LockShown {
     std::size_t holders = SIZE_MAX;
     std::size_t waiters = SIZE_MAX;
+    std::size_t skipped = 0;  // The lists begin after so many holders and so many waiters.
 };
 
 struct QuotaView {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <utility>
 
 #include "api/access/authorisation.h"
 #include "api/durations.h"
@@ -11,6 +12,7 @@
 #include "api/numbers.h"
 #include "api/resources/holders.h"
 #include "api/resources/resources.h"
+#include "api/resources/session_match.h"
 #include "api/watch/event_text.h"
 #include "base/exhaustive.h"
 #include "statemachine/clocks.h"
@@ -28,7 +30,7 @@ using statemachine::Token;
 using std::chrono::milliseconds;
 
 // Whoever looks at a lock must not hold up everybody else.
-constexpr statemachine::LockShown shown_of_one{.holders = 1'000, .waiters = 1'000};
+constexpr std::size_t shown_of_one_max = 1'000;
 constexpr statemachine::LockShown shown_in_a_list{.holders = 16, .waiters = 1};
 
 // A lock with the names of the sessions around it, copied out of the state.
@@ -41,6 +43,8 @@ struct LockView {
     statemachine::TimeMs logged{};  // The date of the latest command, or `now` if that is earlier.
     statemachine::TimeMs age_clock{};  // At that command.
     statemachine::DurationMs pause_left{};
+    std::vector<std::size_t> queue_positions{};  // These two are set only by view_of_lock().
+    std::size_t next_position{};                 // This is 0 on the last page.
 
     std::size_t bytes() const {
         std::size_t sum = lock.name.size();
@@ -72,9 +76,48 @@ LockView named(const Machine& state, statemachine::LockView lock, statemachine::
     return view;
 }
 
-LockView view_of_lock(const Machine& state, const std::string& name, statemachine::TimeMs now) {
-    auto lock = state.lock(name, shown_of_one);
-    return named(state, lock ? *std::move(lock) : statemachine::LockView{.name = name}, now);
+// A page covers the same positions among a lock's holders and in its queue.
+struct ClaimPage {
+    std::size_t skipped;
+    std::size_t limit;
+    SessionMatch match;
+};
+
+ClaimPage read_claim_page(RequestReader& request) {
+    const auto position = request.number("from_position").value_or(1);
+    const auto limit = request.number("limit").value_or(shown_of_one_max);
+    if (position == 0) request.reject("from_position", "must be at least 1");
+    if (limit == 0 || limit > shown_of_one_max)
+        request.reject("limit", "must be from 1 to " + std::to_string(shown_of_one_max));
+    return {position - 1, limit, SessionMatch(request)};
+}
+
+LockView view_of_lock(const Machine& state, const std::string& name, const ClaimPage& page,
+                      statemachine::TimeMs now) {
+    const std::size_t most = page.match.examined_for(page.limit);
+    auto lock = state.lock(name, {.holders = most, .waiters = most, .skipped = page.skipped})
+                    .value_or(statemachine::LockView{.name = name});
+    const auto holders = std::exchange(lock.holders, {});
+    const auto waiters = std::exchange(lock.queue, {});
+    const auto selects = [&](const auto& claims, std::size_t i) {
+        return i < claims.size() &&
+               page.match.selects(claims[i]->session, state.session(claims[i]->session).get());
+    };
+    std::vector<std::size_t> positions;
+    std::size_t i = 0;
+    for (; i < std::max(holders.size(), waiters.size()) &&
+           std::max(lock.holders.size(), lock.queue.size()) < page.limit;
+         ++i) {
+        if (selects(holders, i)) lock.holders.push_back(holders[i]);
+        if (!selects(waiters, i)) continue;
+        lock.queue.push_back(waiters[i]);
+        positions.push_back(page.skipped + i + 1);
+    }
+    const bool has_more = page.skipped + i < std::max(lock.holder_count, lock.queue_length);
+    LockView view = named(state, std::move(lock), now);
+    view.queue_positions = std::move(positions);
+    view.next_position = has_more ? page.skipped + i + 1 : 0;
+    return view;
 }
 
 bool is_held(const LockView& view) { return view.lock.holder_count > 0; }
@@ -165,7 +208,7 @@ Response explained(const LockView& view, const core::Leases& leases) {
     for (std::size_t i = 0; i < view.lock.queue.size(); ++i) {
         const auto& waiter = *view.lock.queue[i];
         json.open('{').text("session", session_id(waiter.session));
-        json.text("session_name", view.queue_names[i]).number("position", i + 1);
+        json.text("session_name", view.queue_names[i]).number("position", view.queue_positions[i]);
         json.text("mode", word_for(waiter.mode)).text("since", format_time(waiter.since));
         if (waiter.leave_after > 0)
             json.text("leave_after", format_duration(milliseconds(waiter.leave_after)));
@@ -173,6 +216,7 @@ Response explained(const LockView& view, const core::Leases& leases) {
         json.close('}');
     }
     json.close(']').number("queue_length", view.lock.queue_length);
+    if (view.next_position != 0) json.number("next_position", view.next_position);
     json.number("revision", view.revision);
     if (view.pause_left > 0)
         json.text("paused_for", format_duration(milliseconds(view.pause_left)));
@@ -225,11 +269,11 @@ void check_token(const CallPtr& call, Token token, SessionId session) {
         });
 }
 
-void show_lock(const CallPtr& call) {
+void show_lock(const CallPtr& call, const ClaimPage& page) {
     read_with_leases(
         call,
-        [call](const Machine& state) {
-            return view_of_lock(state, call->name, call->services.gateway.time());
+        [call, page](const Machine& state) {
+            return view_of_lock(state, call->name, page, call->services.gateway.time());
         },
         [](const LockView& view) { return holders_of({&view, 1}); },
         [](const Call&, const LockView& view, const core::Leases& leases) {
@@ -291,6 +335,11 @@ void explain_lock(const CallPtr& call) {
     const auto token = request.number("token");
     const SessionId session = request.session().value_or(0);
     if (session != 0 && !token) request.reject("session", "requires the token parameter");
+    const ClaimPage page = read_claim_page(request);
+    for (const char* name : {"from_position", "limit", "match"}) {
+        if (token && call->parameters.find(name) != nullptr)
+            request.reject(name, "cannot be combined with token");
+    }
     if (request.problem()) return respond(call, *request.problem());
     // Whoever may hold a lock may ask whether it still does.
     const statemachine::Verbs verbs =
@@ -298,8 +347,8 @@ void explain_lock(const CallPtr& call) {
     require_rights(
         call,
         {{statemachine::Permission::Kind::name, statemachine::Realm::locks, verbs, call->name}},
-        [token, session](const CallPtr& allowed) {
-            token ? check_token(allowed, *token, session) : show_lock(allowed);
+        [token, session, page](const CallPtr& allowed) {
+            token ? check_token(allowed, *token, session) : show_lock(allowed, page);
         });
 }
 

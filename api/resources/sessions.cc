@@ -9,6 +9,7 @@
 #include "api/numbers.h"
 #include "api/resources/holders.h"
 #include "api/resources/resources.h"
+#include "api/resources/session_match.h"
 #include "api/watch/event_text.h"
 #include "api/write/deduplication.h"
 #include "api/write/write.h"
@@ -100,26 +101,36 @@ SessionView take_session(const Machine& state, const Call& call, SessionId id) {
 struct SessionList {
     std::vector<SessionView> views{};  // One more than the page has, if there are more.
     bool is_partial{};
+    std::size_t total{};      // This is not counted for a partial list.
+    SessionId examined_to{};  // A search stopped after this session; 0 if it did not stop early.
 
     std::size_t bytes() const { return bytes_to_tell(views); }
 };
 
 SessionList take_sessions(const Machine& state, const Call& call, SessionId after,
-                          std::size_t limit) {
+                          std::size_t limit, const SessionMatch& match) {
     const auto rights = rights_in(state, call.auth);
     SessionList list{.is_partial = !sees_all_sessions(*rights)};
-    const auto add = [&](SessionId id) {
-        list.views.push_back(view_for(*rights, state, id, names_shown_in_a_list));
+    std::size_t left = match.examined_for(limit + 1);
+    // Returns whether to go on.
+    const auto examine = [&](SessionId id, const Session* session) {
+        if (match.selects(id, session))
+            list.views.push_back(view_for(*rights, state, id, names_shown_in_a_list));
+        if (--left == 0) list.examined_to = id;
+        return left > 0 && list.views.size() <= limit;
     };
     if (list.is_partial) {
         if (!may_list_own_sessions(*rights)) return list;
-        std::ranges::for_each(state.sessions_of(rights->id(), after, limit + 1), add);
+        for (const SessionId id : state.sessions_of(rights->id(), after, left)) {
+            if (!examine(id, state.session(id).get())) break;
+        }
         return list;
     }
     const auto& sessions = state.sessions();
-    for (auto at = sessions.upper_bound(after); at != sessions.end() && list.views.size() <= limit;
-         ++at)
-        add(at->first);
+    list.total = sessions.size();
+    for (auto at = sessions.upper_bound(after); at != sessions.end(); ++at) {
+        if (!examine(at->first, at->second.get())) break;
+    }
     return list;
 }
 
@@ -151,15 +162,16 @@ Response sessions_listed(const Call& call, const SessionList& list, const core::
                          std::size_t limit) {
     const auto& views = list.views;
     JsonWriter json;
-    json.open('{').number("revision", call.revision).key("sessions").open('[');
+    json.open('{').number("revision", call.revision);
+    if (!list.is_partial) json.number("total", list.total);
+    json.key("sessions").open('[');
     std::size_t count = 0;
     for (; count < std::min(limit, views.size()) && json.size() < page_bytes_max; ++count) {
         write_session(json, views[count], leases, true);
     }
-    const bool more = views.size() > count;
-    return mark_partial_if(
-        list.is_partial,
-        end_page(json, call, more ? session_id(views[count - 1].session->id) : ""));
+    const SessionId last = views.size() > count ? views[count - 1].session->id : list.examined_to;
+    return mark_partial_if(list.is_partial,
+                           end_page(json, call, last != 0 ? session_id(last) : ""));
 }
 
 Problem not_found(SessionId id) {
@@ -327,15 +339,19 @@ void get_session(const CallPtr& call) {
 }
 
 void list_sessions(const CallPtr& call) {
-    const auto asked = page(*call);
-    if (!asked) return respond(call, asked.error());
-    const auto after = asked->after.empty() ? 0 : parse_session_id(asked->after);
+    RequestReader request(*call);
+    const Page asked = request.take(page(*call));
+    const SessionMatch match(request);
+    if (request.problem()) return respond(call, *request.problem());
+    const auto after = asked.after.empty() ? 0 : parse_session_id(asked.after);
     if (!after) return respond(call, foreign_cursor());
-    const auto limit = asked->limit;
-    const auto list = [after = *after, limit](const CallPtr& allowed) {
+    const auto limit = asked.limit;
+    const auto list = [after = *after, limit, match](const CallPtr& allowed) {
         read_with_leases(
             allowed,
-            [=](const Machine& state) { return take_sessions(state, *allowed, after, limit); },
+            [=](const Machine& state) {
+                return take_sessions(state, *allowed, after, limit, match);
+            },
             [limit](const SessionList& taken) {
                 std::vector<SessionId> shown;
                 for (std::size_t i = 0; i < std::min(limit, taken.views.size()); ++i) {

@@ -193,6 +193,33 @@ TEST_F(LockResource, ExplainsHolderQueueAndLastRelease) {
                         "reason":"released"}})"));
 }
 
+TEST_F(LockResource, ListsItsHoldersAndWaitersInPagesAndByName) {
+    for (const char* name : {"three", "four", "five"}) desk.gateway.open_session(name);
+    for (statemachine::SessionId id = 1; id <= 5; ++id) {
+        desk.gateway.run(statemachine::AcquireLock{.name = "a",
+                                                   .session = id,
+                                                   .wait = 1'000,
+                                                   .mode = statemachine::LockMode::shared,
+                                                   .limit = 2});
+    }
+
+    const auto second = desk.get("/v1/locks/a?from_position=2&limit=1")->json();
+    EXPECT_EQ(second["holders"].size(), 1U);
+    EXPECT_EQ(second["holders"][0]["session_name"], "two");
+    EXPECT_EQ(second["queue"][0]["session_name"], "four");
+    EXPECT_EQ(second["next_position"], 3);
+    EXPECT_FALSE(desk.get("/v1/locks/a?from_position=3&limit=1")->json().contains("next_position"));
+
+    const auto found = desk.get("/v1/locks/a?match=IV&limit=1")->json();
+    EXPECT_EQ(found["held"], true);
+    EXPECT_EQ(found["holders"].size(), 0U);
+    EXPECT_EQ(found["queue"][0]["position"], 3);
+    EXPECT_EQ(desk.get("/v1/locks/a?match=s2")->json()["holders"][0]["session_name"], "two");
+    EXPECT_EQ(desk.get("/v1/locks/a?from_position=99")->json()["queue"].size(), 0U);
+    for (const std::string query : {"from_position=0", "limit=0", "limit=1001", "token=6&match=s1"})
+        EXPECT_EQ(desk.get("/v1/locks/a?" + query)->status(), 400U) << query;
+}
+
 TEST_F(LockResource, IsHeldForLongerThoughNothingElseHappens) {
     desk.put("/v1/locks/a", s1);
     desk.gateway.now += 2'500;

@@ -224,6 +224,35 @@ TEST(SessionResource, IsListedInPages) {
     EXPECT_THAT(ids, ::testing::ElementsAre("s1", "s2", "s3", "s4", "s5"));
 }
 
+TEST(SessionResource, IsFoundByAPartOfItsNameOrByItsWholeId) {
+    Desk desk;
+    for (const char* name : {"Web-1", "db", "web-2"})
+        desk.post("/v1/sessions", json{{"name", name}}.dump());
+
+    const auto first = desk.get("/v1/sessions?match=wEB&limit=1")->json();
+    const auto cursor = std::string(first["next_cursor"]);
+    const auto second = desk.get("/v1/sessions?match=wEB&limit=1&cursor=" + cursor)->json();
+
+    EXPECT_EQ(first["total"], 3);
+    EXPECT_EQ(first["sessions"][0]["name"], "Web-1");
+    EXPECT_EQ(second["sessions"][0]["name"], "web-2");
+    EXPECT_FALSE(second.contains("next_cursor"));
+    EXPECT_EQ(desk.get("/v1/sessions?match=s2")->json()["sessions"][0]["name"], "db");
+    EXPECT_EQ(desk.get("/v1/sessions?match=s")->json()["sessions"].size(), 0U);
+}
+
+TEST(SessionResource, IsSearchedInBoundedSteps) {
+    Desk desk;
+    for (int i = 0; i < 10'001; ++i) desk.gateway.open_session();
+
+    const auto first = desk.get("/v1/sessions?match=s10001")->json();
+    const auto cursor = std::string(first["next_cursor"]);
+    const auto second = desk.get("/v1/sessions?match=s10001&cursor=" + cursor)->json();
+
+    EXPECT_EQ(first["sessions"].size(), 0U);
+    EXPECT_EQ(second["sessions"][0]["id"], "s10001");
+}
+
 TEST(SessionResource, IsMadeOncePerIdempotencyKey) {
     Desk desk;
     const Desk::Headers headers{{"idempotency-key", "k1"}};
