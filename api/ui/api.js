@@ -102,24 +102,13 @@ export async function request(path, parameters, init) {
 }
 
 /**
- * All reads are stale reads, because the pulse reports this member's local state and such reads need no leader.
- * @param {string} path @param {Parameters} [parameters]
- */
-const staleRead = (path, parameters) => request(path, {...parameters, consistency: 'stale'}, {signal: AbortSignal.timeout(readMs)});
-
-/**
  * Returns the document, plus `isPartial` if the member has omitted what the caller may not read.
+ * All reads are stale reads, because the pulse reports this member's local state and such reads need no leader.
  * @param {string} path @param {Parameters} [parameters] @returns {Promise<any>}
  */
 export async function get(path, parameters) {
-    const response = await staleRead(path, parameters);
+    const response = await request(path, {...parameters, consistency: 'stale'}, {signal: AbortSignal.timeout(readMs)});
     return {...await response.json().catch(throwNoResponse), isPartial: response.headers.has('Gavel-Partial')};
-}
-
-/** @param {string} path @param {Parameters} parameters */
-export async function getBytes(path, parameters) {
-    const response = await staleRead(path, parameters);
-    return {headers: response.headers, bytes: new Uint8Array(await response.arrayBuffer().catch(throwNoResponse))};
 }
 
 /** Returns the identity of a token without storing it, or null if it is not valid. @param {string} candidate @returns {Promise<string | null>} */
@@ -153,9 +142,6 @@ export async function send(method, path, parameters, headers, body) {
 
 /** Headers carry UTF-8, but browsers expect one character for each byte. @param {string} text */
 export const encodeHeader = (text) => String.fromCharCode(...new TextEncoder().encode(text));
-
-/** @param {string | null} text */
-export const decodeHeader = (text) => new TextDecoder().decode(Uint8Array.from(text ?? '', (each) => each.charCodeAt(0)));
 
 /** @param {string} reason */
 export const authorHeaders = (reason) => ({'Gavel-Author': encodeHeader(author.get()), 'Gavel-Reason': encodeHeader(reason)});

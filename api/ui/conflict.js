@@ -8,10 +8,10 @@ import {redraw} from './signals.js';
 
 /** @import {Field} from './merge.js' */
 /** @import {Child, Note} from './shapes.js' */
-/** @typedef {Note & {kind: string, version: number}} Write */
+/** @typedef {Note & {kind: string, version: number, expired?: boolean}} Write */
 
 /** @param {Write[]} writes */
-export const writesList = (writes) => writes.map((each) => h('p', null,
+export const writesList = (writes) => writes.map((each) => each.expired ? h('p', null, 'The key expired while you were editing.') : h('p', null,
     each.author || each.identity ? authorLabel(each) : 'Another client', each.kind === 'delete' ? ' deleted the key' : ` saved version ${each.version}`,
     ' while you were editing', each.reason ? [': ', h('b', null, h('bdi', null, each.reason))] : ', and gave no reason.'));
 

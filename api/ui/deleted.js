@@ -19,8 +19,8 @@ export const deletedColumns = [['Key', '', (each) => each.key], ['Deleted', 'num
 
 /** @param {DeletedKey} item @param {string} folder This part of the name is omitted. */
 export const deletedCells = (item, folder) => [
-    h('td', null, h('a', {class: 'name', href: hrefTo('config', item.key)}, abbreviate(item.key.slice(folder.length))), h('span', {class: 'narrow line'}, authorAndReason(item))),
-    h('td', {class: 'number date'}, formatTime(item.time)), h('td', {class: 'wide line'}, authorLabel(item)), h('td', {class: 'wide line'}, h('bdi', null, item.reason))];
+    h('td', null, h('a', {class: 'name', href: hrefTo('config', item.key)}, abbreviate(item.key.slice(folder.length))), h('span', {class: 'narrow line'}, item.expired ? 'expired' : authorAndReason(item))),
+    h('td', {class: 'number date'}, formatTime(item.time)), h('td', {class: 'wide line'}, authorLabel(item)), h('td', {class: 'wide line'}, item.expired ? 'expired' : h('bdi', null, item.reason))];
 
 /** @param {Place} place */
 const prefixAt = (place) => folderAt(place) + (place.query.get('prefix') ?? '');

@@ -13,7 +13,7 @@ import {writeBlocker} from './pulse.js';
 import {clearOutcome, focusHeading, redraw, reportOutcome} from './signals.js';
 import {isEditableText, putValue} from './value.js';
 import {syntaxErrorIn, valueInput} from './value_input.js';
-import {gavelCommand} from './words.js';
+import {formatPeriod, gavelCommand} from './words.js';
 
 /** @import {Problem} from './api.js' */
 /** @import {Write} from './conflict.js' */
@@ -23,7 +23,8 @@ import {gavelCommand} from './words.js';
  * `base` is the version that the draft replaces, or null for a new key. `reviewed` is the text to save once its diff is shown,
  * and null during editing. `choices` holds the decisions on a conflict, and `merged` describes the writes that were merged in.
  * `original` provides the line endings and the byte-order mark. `violations` are the schema errors of the last save.
- * @typedef {{owner: string, original: string, violations: Problem['violations'],
+ * `ttl` is that of the newest version that the draft has seen. It is saved with the value unless `dropsTtl` is set.
+ * @typedef {{owner: string, ttl: string, dropsTtl: boolean, original: string, violations: Problem['violations'],
  *     key: string, type: string, base: TextValue | null, typed: string, reviewed: string | null, reason: string, attempt: Attempt,
  *     choices: Map<string, boolean>, merged: {origin: string, writes: Write[]} | null}} Draft
  */
@@ -39,6 +40,9 @@ const draftOf = (key) => [...drafts].find((each) => each.key === key && (!each.o
 
 /** @param {Draft} draft */
 const baseText = (draft) => draft.base?.text ?? '';
+
+/** @param {Draft} draft */
+const ttlToSave = (draft) => draft.dropsTtl ? '' : draft.ttl;
 
 /** @param {Draft} draft */
 const isUnsaved = (draft) => draft.typed !== toEditorText(baseText(draft));
@@ -60,7 +64,7 @@ function drawAndFocus(id) {
 export function beginDraft(key, base) {
     const original = base?.text ?? '';
     drafts.add(draftOf(key) ?? {owner: signedIn.get(), key, type: base?.type ?? newKeyTypes[0][1], base, original, typed: toEditorText(original), violations: [],
-        reviewed: null, reason: '', attempt: new Attempt(), choices: new Map(), merged: null});
+        ttl: base?.ttl ?? '', dropsTtl: false, reviewed: null, reason: '', attempt: new Attempt(), choices: new Map(), merged: null});
     clearOutcome();
     drawAndFocus('text');
 }
@@ -93,7 +97,7 @@ function discard(draft, click) {
 async function put(draft, text) {
     const {key, type, base, attempt} = draft;
     if (attempt.isBusy) return;
-    const running = attempt.run((headers) => putValue({key, type, bytes: new TextEncoder().encode(text)}, base, draft.reason, headers));
+    const running = attempt.run((headers) => putValue({key, type, ttl: ttlToSave(draft), bytes: new TextEncoder().encode(text)}, base, draft.reason, headers));
     redraw();
     const version = await running;
     if (version === null) {
@@ -127,9 +131,10 @@ function conflictNotice(draft, current, versions) {
     if (!isEditableText(current) || current.session) return notice(h('p', null, 'Your draft is kept, but that version cannot be edited in the web UI.'));
     const onMerge = (/** @type {string} */ typed) => {
         const merged = {origin: draft.merged?.origin ?? baseText(draft), writes: [...draft.merged?.writes ?? [], ...writes]};
-        review(Object.assign(draft, {base: current, original: current.text, type: current.type, typed, merged, choices: new Map()}));
+        review(Object.assign(draft, {base: current, original: current.text, type: current.type, ttl: current.ttl, typed, merged, choices: new Map()}));
     };
     return notice([current.type !== draft.type && h('p', null, 'The content type is now ', name(current.type), '.'),
+        current.ttl !== draft.ttl && h('p', null, current.ttl ? `The TTL is now ${formatPeriod(current.ttl)}.` : 'The key no longer has a TTL.'),
         mergeForm({base: baseText(draft), yours: syntaxErrorIn(draft) ? null : draft.typed, theirs: current.text, version: current.version}, draft.choices, onMerge)]);
 }
 
@@ -138,6 +143,17 @@ const typeChoice = (draft) => h('p', {class: 'choices', role: 'radiogroup', 'ari
     draft.type = type;
     redraw();
 })));
+
+/** A put without a TTL makes the key permanent, so that must be the user's choice. @param {Draft} draft */
+function ttlChoice(draft) {
+    /** @param {string} text @param {boolean} dropsTtl */
+    const choice = (text, dropsTtl) => radio('ttl', text, draft.dropsTtl === dropsTtl, () => {
+        draft.dropsTtl = dropsTtl;
+        redraw();
+    }, draft.attempt.isLocked);
+    return draft.ttl && h('p', {class: 'choices ttl', role: 'radiogroup', 'aria-label': 'TTL'},
+        choice(`Expire ${formatPeriod(draft.ttl)} after this save`, false), choice('Remove the TTL', true));
+}
 
 /** @param {Draft} draft */
 function editForm(draft) {
@@ -150,10 +166,11 @@ function editForm(draft) {
 }
 
 /** @param {Draft} draft @param {string} text */
-function putCommand({key, type, base, reason}, text) {
+function putCommand(draft, text) {
+    const {key, type, base, reason} = draft;
     // The value `-` would select standard input.
     const isInline = text.length <= inlineValueMax && !text.includes('\n') && text !== '-';
-    return gavelCommand('put', isInline ? [key, text] : key, {file: isInline ? '' : 'FILE', 'content-type': type, 'if-revision': base?.revision ?? '', 'if-absent': !base, reason});
+    return gavelCommand('put', isInline ? [key, text] : key, {file: isInline ? '' : 'FILE', 'content-type': type, ttl: ttlToSave(draft), 'if-revision': base?.revision ?? '', 'if-absent': !base, reason});
 }
 
 /** Returns why the text does not fit its content type, or an empty string. @param {Draft} draft */
@@ -174,12 +191,12 @@ function reviewForm(draft, text, isOutdated) {
     const blocker = attempt.isBusy ? '' : writeBlocker() || typeMismatch(draft);
     return h('form', {'data-key': `looking ${key}`, onsubmit},
         h('h2', {id: 'what-changes', tabindex: -1}, base ? `Changes from version ${base.version}` : 'Value of the new key'), diffView(base?.text ?? null, text),
-        reasonInputs(draft, false, attempt.isLocked),
+        ttlChoice(draft), reasonInputs(draft, false, attempt.isLocked),
         h('p', {class: 'quiet'}, 'Watchers are notified immediately. ',
-            base ? 'The value is saved only if no other client has changed the key. You can roll it back later.' : 'The key is created only if it still does not exist.'),
+            base ? `The value is saved only if no other client has changed the key.${draft.ttl ? '' : ' You can roll it back later.'}` : 'The key is created only if it still does not exist.'),
         equivalentCommand(putCommand(draft, text)),
         h('p', {class: 'acts'}, h('button', {type: 'button', disabled: attempt.isBusy, onclick: () => edit(draft)}, 'Continue editing'),
-            h('button', {class: 'main', disabled: text === base?.text || isOutdated || Boolean(blocker), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick},
+            h('button', {class: 'main', disabled: (text === base?.text && !draft.ttl) || isOutdated || Boolean(blocker), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick},
                 base ? `Save version ${base.version + 1}` : 'Create key')),
         h('div', {class: 'error', role: 'alert'}, attempt.explanation(), blocker && h('p', null, blocker), isOutdated && h('p', null, 'The key has changed. See the notice above.')));
 }

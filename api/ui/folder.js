@@ -2,7 +2,7 @@
 
 import {get} from './api.js';
 import {h} from './dom.js';
-import {abbreviate, authorLabel, breadcrumb, filter, nameTitle, partialNotice, searchLink, title} from './parts.js';
+import {abbreviate, authorLabel, breadcrumb, filter, nameTitle, pageLinks, partialNotice, searchLink, title} from './parts.js';
 import {hrefTo} from './places.js';
 import {sortableList} from './sorting.js';
 import {formatCount, formatSize, formatTime, pluralise} from './words.js';
@@ -73,7 +73,7 @@ export const folderView = {
                         h('td', {class: 'number few'}, isLive && (key ? formatSize(key.size) : keys !== undefined && pluralise(keys, 'key'))),
                         h('td', {class: 'number date'}, isDeleted ? 'deleted' : isLive && key && formatTime(key.modified_at)),
                         h('td', {class: 'wide line'}, isLive && key && authorLabel(key)), h('td', {class: 'wide line'}, isLive && h('bdi', null, key?.reason))))),
-            next_cursor && h('p', {class: 'below'}, h('a', {href: hrefTo('config', folder, {prefix, cursor: next_cursor})}, 'Next page')),
+            pageLinks(next_cursor && hrefTo('config', folder, {prefix, cursor: next_cursor}), query.has('cursor') && hrefTo('config', folder, {prefix})),
         ];
     },
 };

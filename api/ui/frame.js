@@ -16,7 +16,7 @@ export const clusterName = () => pulse.beat?.cluster_name || location.host;
 /** @param {Place} place */
 export function header({kind}) {
     const current = ['new', 'history', 'compare', 'rollback', 'deleted'].includes(kind) ? 'config' : kind;
-    const views = [['', 'Overview'], ['locks', 'Locks'], ['sessions', 'Sessions'], ['config', 'Configuration'], ['members', 'Members']];
+    const views = [['', 'Overview'], ['locks', 'Locks'], ['jobs', 'Jobs'], ['sessions', 'Sessions'], ['config', 'Configuration'], ['members', 'Members']];
     const onclick = () => {
         toggleTimeZone();
         redraw();

@@ -11,7 +11,7 @@ import {isAllowed} from './pulse.js';
 import {sendRollback} from './rollback.js';
 import {stableList} from './steady.js';
 import {deleteValue, isEditableText, putValue, readValue, valueDiff, valueView} from './value.js';
-import {formatSize, formatTime, gavelCommand} from './words.js';
+import {formatDuration, formatPeriod, formatSize, formatTime, gavelCommand, now} from './words.js';
 
 /** @import {Child, Page, Version, View} from './shapes.js' */
 /** @import {Value} from './value.js' */
@@ -50,11 +50,12 @@ function oldVersion(selected, data) {
     const time = keyHistory?.changes.find((each) => each.revision === selected.revision)?.time;
     return [
         h('p', {class: 'notice'}, `This is version ${selected.version}${time ? `, saved ${formatTime(time)}` : ''}${predatesDeletion ? ', before the key was deleted' : ''}. `,
-            current ? [`The current version is ${current.version}. `, h('a', {href: hrefTo('config', key)}, 'View the current version')] : 'The key has been deleted.'),
+            current ? [`The current version is ${current.version}. `, h('a', {href: hrefTo('config', key)}, 'View the current version')] : data.deletion?.expired ? 'The key has expired.' : 'The key has been deleted.'),
         valueView(selected),
         h('p', {class: 'acts'}, !mayWrite ? h('span', {class: 'quiet'}, 'Cannot roll back: ', missingPermission('write', 'this key'))
             : selected.session || current?.session ? h('span', {class: 'quiet'}, 'Ephemeral keys cannot be rolled back in the web UI.')
-                : isSame ? h('span', {class: 'quiet'}, 'This value is identical to the current one.') : actionButton(`Roll back to version ${selected.version}…`, () => confirmRollback(selected, data))),
+                : selected.ttl || current?.ttl ? h('span', {class: 'quiet'}, 'Keys with a TTL cannot be rolled back.')
+                    : isSame ? h('span', {class: 'quiet'}, 'This value is identical to the current one.') : actionButton(`Roll back to version ${selected.version}…`, () => confirmRollback(selected, data))),
         current && h('section', null, subtitle(`Changes since version ${selected.version}`), valueDiff(selected, current)),
         typeof previous === 'object' && previous && h('section', {class: 'introduced'}, subtitle(`Changes in version ${selected.version}`), valueDiff(previous, selected)),
     ];
@@ -62,12 +63,13 @@ function oldVersion(selected, data) {
 
 /** @param {Value} current */
 function confirmDeletion(current) {
-    const {key, version, revision, session} = current;
+    const {key, version, revision, session, ttl} = current;
     confirmAction({
         title: `Delete ${abbreviate(key)}?`,
         effects: [`Version ${version} (${formatSize(current.bytes.length)}) is deleted. Watchers are notified immediately.`,
             'Only this key is deleted, and only if no other client changes it first.',
-            session ? ['The key is ephemeral. Its session ', name(session), ' stays open, and its client may not create the key again.'] : 'You can roll the key back for as long as its history is retained.'],
+            session ? ['The key is ephemeral. Its session ', name(session), ' stays open, and its client may not create the key again.']
+                : ttl ? 'The key has a TTL, so it cannot be restored.' : 'You can roll the key back for as long as its history is retained.'],
         button: 'Delete key',
         commandFor: (reason) => gavelCommand('rm', key, {'if-revision': revision, reason}),
         outdated: (/** @type {KeyData} */ data) => data.current?.revision === revision ? '' : keyChanged,
@@ -84,7 +86,7 @@ const hint = (text) => h('p', {class: 'below'}, text);
 /** @param {Value} current @param {boolean} mayWrite */
 function currentVersion(current, mayWrite) {
     if (!mayWrite) return [valueView(current), hint(['Read-only: ', missingPermission('write', 'this key')])];
-    const byCommand = [hint('This value cannot be edited in the web UI. Use the command line:'), command(gavelCommand('put', current.key, {file: 'FILE', 'content-type': current.type, 'if-revision': current.revision}))];
+    const byCommand = [hint('This value cannot be edited in the web UI. Use the command line:'), command(gavelCommand('put', current.key, {file: 'FILE', 'content-type': current.type, ttl: current.ttl, 'if-revision': current.revision}))];
     return [valueView(current), h('div', null, current.session ? hint('This key is ephemeral, and cannot be edited in the web UI.') : !isEditableText(current) && byCommand),
         h('p', {class: 'acts'}, !current.session && isEditableText(current) && actionButton('Edit…', () => beginDraft(current.key, current)),
             actionButton('Delete…', () => confirmDeletion(current), 'delete'))];
@@ -109,8 +111,8 @@ function confirmRestore(last, {revision}) {
 /** @param {KeyData} data */
 function missingKey({key, deletion, last, mayWrite, mayReadHistory}) {
     const value = typeof last === 'string' ? null : last;
-    const obstacle = !value ? last : value.session ? 'It was an ephemeral key.' : !mayReadHistory && missingPermission('history', 'this key');
-    return [h('p', {class: 'lead'}, deletion ? `This key was deleted at ${formatTime(deletion.time)}.${value ? ' This was its last value:' : ''}` : 'This key does not exist, and has no history that you can read.'),
+    const obstacle = !value ? last : value.session ? 'It was an ephemeral key.' : value.ttl ? 'It had a TTL.' : !mayReadHistory && missingPermission('history', 'this key');
+    return [h('p', {class: 'lead'}, deletion ? `This key ${deletion.expired ? 'expired' : 'was deleted'} at ${formatTime(deletion.time)}.${value ? ' This was its last value:' : ''}` : 'This key does not exist, and has no history that you can read.'),
         value && h('div', {class: 'last'}, valueView(value)),
         mayWrite ? [h('p', {class: 'acts'}, deletion && value && !obstacle && actionButton('Restore…', () => confirmRestore(value, deletion), 'restore'),
             actionButton('Create…', () => beginDraft(key, null), 'create')), obstacle && hint(['Cannot restore it: ', obstacle])]
@@ -147,7 +149,7 @@ function versions(data, query) {
     const cursor = query.get('cursor') ?? undefined;
     return rows.length > 0 && [subtitle('Versions', button), h('ol', {class: 'versions'}, rows.map(({key: revision, item}) => h('li', {'data-key': revision},
         item.kind === 'delete' ? h('span') : h('a', {href: hrefTo('config', key, {at: revision, cursor}), 'aria-current': item.revision === shown && 'true', 'aria-label': `Version ${item.version}`}, item.version),
-        h('span', null, h('time', null, formatTime(item.time)), item.kind === 'delete' && ' deleted', ' ', authorLabel(item), item.reason && h('bdi', {class: 'why'}, item.reason)),
+        h('span', null, h('time', null, formatTime(item.time)), item.kind === 'delete' && (item.expired ? ' expired' : ' deleted'), ' ', authorLabel(item), item.reason && h('bdi', {class: 'why'}, item.reason)),
         shown && item.kind !== 'delete' && item.revision !== shown && h('a', {class: 'compare', href: hrefTo('config', key, {at: shown, with: revision, cursor}), 'aria-label': `Compare with version ${item.version}`}, 'Compare')))),
     keyHistory?.next_cursor && h('p', {class: 'below'}, h('a', {href: hrefTo('config', key, {at: query.get('at') ?? undefined, cursor: keyHistory.next_cursor})}, 'Older versions')),
     keyHistory?.isPartial && partialNotice('may read only the recent history')];
@@ -186,6 +188,7 @@ export const keyView = {
         const {key, current, schema} = data;
         return [keyTitle(key), h('div', {class: 'beside'}, h('div', null, body(data)),
             h('aside', null, h('div', null, versions(data, query)), current && definitionList([['Type', name(current.type)], ['Size', formatSize(current.bytes.length)], ['Revision', current.revision],
+                current.ttl ? ['TTL', formatPeriod(current.ttl)] : false, current.expiresAt !== null && ['Expires in', formatDuration(current.expiresAt - now())],
                 schema !== undefined && ['Schema', name(abbreviate(schema))], current.session ? ['Session', link('sessions', current.session)] : false], 'small')))];
     },
 };

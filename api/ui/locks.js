@@ -2,7 +2,7 @@
 
 import {get} from './api.js';
 import {h} from './dom.js';
-import {filter, holdersOf, link, name, partialNotice, searchLink, title} from './parts.js';
+import {filter, holdersOf, link, name, pageLinks, partialNotice, searchLink, title} from './parts.js';
 import {hrefTo} from './places.js';
 import {byAge, sortableList} from './sorting.js';
 import {formatAge, formatCount, pluralise} from './words.js';
@@ -48,7 +48,7 @@ export const locksView = {
                         h('td', {class: 'number'}, isLive && item.held && formatAge(item.holders[0].since)),
                         h('td', {class: 'number few'}, isLive && item.queue_length > 0 && formatCount(item.queue_length)));
                 })),
-            next_cursor && h('p', {class: 'below'}, h('a', {href: hrefTo('locks', '', {...listFilter, cursor: next_cursor})}, 'Next page')),
+            pageLinks(next_cursor && hrefTo('locks', '', {...listFilter, cursor: next_cursor}), !isFirst && hrefTo('locks', '', listFilter)),
         ];
     },
 };

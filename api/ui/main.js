@@ -8,6 +8,7 @@ import {byId, escapeInvisible, h, patchChildren} from './dom.js';
 import {findView} from './find.js';
 import {folderView} from './folder.js';
 import {clusterName, header, statusBanner} from './frame.js';
+import {jobsView} from './jobs.js';
 import {keyView} from './key.js';
 import {lockView} from './lock.js';
 import {locksView} from './locks.js';
@@ -35,6 +36,7 @@ const repeatMs = 2000;
 /** @param {Place} place @returns {View<any>} */
 function viewAt({kind, name}) {
     if (kind === 'locks') return name ? lockView : locksView;
+    if (kind === 'jobs') return jobsView;
     if (kind === 'config') return name && !name.endsWith('/') ? keyView : folderView;
     if (kind === 'members') return memberView;
     if (kind === 'sessions') return name ? sessionView : sessionsView;
@@ -110,7 +112,7 @@ async function load() {
         await loadOnce(target);
         if (target === visit) draw();
         // A pulse sends `changed` when it reconnects, so no retry is needed while it is down.
-        const repeats = Boolean(target.loadError ? target.loadError.isRetryable : target.view.isPolled) && !pulse.streamError;
+        const repeats = Boolean(target.loadError ? target.loadError.isRetryable : target.view.isPolled?.(target.data)) && !pulse.streamError;
         target.isDue ||= repeats;
         await new Promise((resolve) => setTimeout(resolve, repeats ? repeatMs : reloadPauseMs));
     }

@@ -79,6 +79,10 @@ function joinInstructions(health) {
         h('p', {class: 'below'}, 'Add the same TLS options as on the other members, or ', h('code', null, '--insecure-listen'), ' if they use that.')];
 }
 
+/** @param {Member} learner */
+const lostLearnerAdvice = (learner) => [
+    h('p', null, `The learner ${learner.name} is unreachable. Restart it, or remove it:`), command(gavelCommand('member rm', learner.name, {}))];
+
 /** @param {Health} health @param {Member} old @param {boolean} mayWrite */
 function replacement(health, old, mayWrite) {
     const learners = health.members.filter((each) => each.role === 'learner');
@@ -87,8 +91,7 @@ function replacement(health, old, mayWrite) {
     /** @param {boolean} isDone @param {import('./shapes.js').Child[]} content */
     const step = (isDone, ...content) => h('li', {class: isDone && 'finished'}, isDone && h('b', null, 'Done. '), content);
     const live = learners.filter((each) => each.heard), [first] = live;
-    const lost = learners.filter((each) => !each.heard).map((each) => [
-        h('p', null, `The learner ${each.name} is unreachable. Restart it, or remove it:`), command(gavelCommand('member rm', each.name, {}))]);
+    const lost = learners.filter((each) => !each.heard).map(lostLearnerAdvice);
     if (!health.leader_id) {
         return h('section', null, subtitle('Replace this member'), h('p', null, 'Members can be replaced only while the cluster has a leader. ',
             h('a', {href: hrefTo('')}, 'View health'), ' to restore the quorum first.'));
@@ -112,7 +115,7 @@ function memberDetails(health, member, mayWrite) {
             : `${toSentence(roleOf(member, health))} ${!pulse.beat?.ready || !health.leader_id ? 'Replication lag unknown'
                 : member.lag ? `${pluralise(member.lag, 'command')} behind` : 'Up to date'}.`),
         definitionList([['Client address', address ? memberUiLink(member, address) : 'unknown'], ['Peer address', name(member.peer_address)], ['Version', member.version ?? 'unknown']]),
-        member.role === 'voter' && replacement(health, member, mayWrite)];
+        member.role === 'voter' ? replacement(health, member, mayWrite) : !member.heard && h('section', null, lostLearnerAdvice(member))];
 }
 
 /** @type {View<{mayWrite: boolean}>} */

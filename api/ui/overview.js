@@ -1,8 +1,9 @@
-// The view at #/ shows a summary, the findings, contended locks, recent changes and the members.
+// The view at #/ shows a summary, the findings, jobs in trouble, contended locks, recent changes and the members.
 
 import {getIfAllowed} from './api.js';
 import {h} from './dom.js';
 import {findings, membersTable, summary} from './health.js';
+import {jobsSummary, readAllJobs} from './jobs.js';
 import {lockColumns} from './locks.js';
 import {authorAndReason, command, holdersOf, link, missingPermission, partialNotice, subtitle, title} from './parts.js';
 import {hrefTo} from './places.js';
@@ -11,9 +12,9 @@ import {byAge, sortableList} from './sorting.js';
 import {stableList} from './steady.js';
 import {formatAge, formatCount, formatTime, pluralise} from './words.js';
 
-/** @import {Change, ListedLock, LockList, View} from './shapes.js' */
+/** @import {Change, JobList, ListedLock, LockList, View} from './shapes.js' */
 /** @import {Column} from './sorting.js' */
-/** @typedef {{waited: LockList | null, changes: Change[], hidesChanges: boolean, isEmpty: boolean}} Overview */
+/** @typedef {{waited: LockList | null, jobs: JobList | null, changes: Change[], hidesChanges: boolean, isEmpty: boolean}} Overview */
 
 const waitedMax = 1000;
 
@@ -46,10 +47,10 @@ function contendedLocks({locks, next_cursor, isPartial}) {
 const lockChangeTexts = {expired: 'was released: the session expired', broken: 'was released by force', delay_ended: 'reached the end of its lock delay'};
 
 /** @param {Change} change */
-function describeChange({event, revision, key = '', version, lock = '', token, name = '', change = ''}) {
+function describeChange({event, revision, key = '', version, lock = '', token, name = '', change = '', expired}) {
     if (event === 'lock') return [link('locks', lock, {token}), ` ${lockChangeTexts[change] ?? change}`];
     if (event === 'member') return [link('members', name), ` was ${change}`];
-    return event === 'put' ? [link('config', key, {at: revision}), ` version ${version}`] : [link('config', key), ' deleted'];
+    return event === 'put' ? [link('config', key, {at: revision}), ` version ${version}`] : [link('config', key), expired ? ' expired' : ' deleted'];
 }
 
 /** @param {Change[]} changes @param {boolean} isPartial */
@@ -72,18 +73,20 @@ const firstSteps = () => h('section', null, subtitle('The cluster is empty'),
 export const overview = {
     title: () => 'Overview',
     watches: () => ({prefix: '', locks: ''}),
+    // No event reports that a job has become overdue or was forgotten.
+    isPolled: ({jobs}) => Boolean(jobs?.items.length),
     async load() {
-        const [waited, latestChanges] = await Promise.all([
-            getIfAllowed('locks', {waited: true, limit: waitedMax}), getIfAllowed('changes', {limit: 8})]);
+        const [waited, latestChanges, jobs] = await Promise.all([
+            getIfAllowed('locks', {waited: true, limit: waitedMax}), getIfAllowed('changes', {limit: 8}), readAllJobs()]);
         /** @type {Change[]} */
         const changes = latestChanges?.events ?? [];
         // With access control, the caller may not see everything that is stored.
-        let isEmpty = !pulse.access?.enabled && changes.every((each) => each.event === 'member');
+        let isEmpty = !pulse.access?.enabled && !jobs?.items.length && changes.every((each) => each.event === 'member');
         isEmpty &&= (await getIfAllowed('locks', {limit: 1}))?.locks.length === 0;
         isEmpty &&= (await getIfAllowed('config', {limit: 1, keys_only: true}))?.items.length === 0;
-        return {waited, changes, hidesChanges: latestChanges?.isPartial ?? true, isEmpty};
+        return {waited, jobs, changes, hidesChanges: latestChanges?.isPartial ?? true, isEmpty};
     },
-    draw(place, {waited, changes, hidesChanges, isEmpty}) {
+    draw(place, {waited, jobs, changes, hidesChanges, isEmpty}) {
         const {health, beat} = pulse;
         const fallbackSummary = !beat?.leader_id ? `${noLeader} Writes are unavailable.` : beat.ready ? 'The cluster is available.' : 'This member is not ready yet.';
         return [
@@ -91,6 +94,7 @@ export const overview = {
             health && findings(health, isEmpty),
             h('div', {class: 'beside'},
                 h('div', null, isEmpty ? firstSteps() : [
+                    jobsSummary(jobs),
                     waited ? contendedLocks(waited) : h('section', null, subtitle('Contended locks'), h('p', {class: 'quiet'}, missingPermission('read', 'any lock'))),
                     recentChanges(changes, hidesChanges)]),
                 h('aside', null, health ? membersTable(health, false) : beat?.ready && [subtitle('Members'), h('p', {class: 'quiet'}, missingPermission('read', 'members'))])),

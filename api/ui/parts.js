@@ -124,6 +124,10 @@ export function reasonInputs(note, isRequired, isLocked) {
             name: 'author', value: author.get(), readonly: isLocked, autocomplete: 'off', oninput: inputHandler(author.set)})));
 }
 
+/** @param {string | false | undefined} next @param {string | false} first Each is a URL, unless there is no such page. */
+export const pageLinks = (next, first) => (next || first) && h('p', {class: 'below'},
+    next && h('a', {href: next}, 'Next page'), next && first && ' · ', first && h('a', {href: first}, 'First page'));
+
 /** A filter matches only prefixes, so an empty list offers the search. @param {string | undefined} text */
 export const searchLink = (text) => text && [' ', h('a', {href: hrefTo('find', text)}, 'Search in all parts of names')];
 
@@ -132,15 +136,15 @@ let typingPause;
 
 /**
  * The server applies the filter, so an empty result covers all names and not only this page.
- * @param {string} prefix @param {(typed: string) => string} hrefFor @param {Child} button @param {Child} words
+ * @param {string} text @param {(typed: string) => string} hrefFor @param {Child} button @param {Child} words
  */
-export function filter(prefix, hrefFor, button, words) {
+export function filter(text, hrefFor, button, words, label = 'Prefix') {
     const oninput = (/** @type {{target: HTMLInputElement}} */ {target}) => {
         clearTimeout(typingPause);
         typingPause = setTimeout(() => target.isConnected && location.replace(hrefFor(target.value)), 200);
     };
     return h('form', {class: 'filter', role: 'search', 'aria-label': 'Filter this list', 'data-key': `filter ${hrefFor('').split('?')[0]}`, onsubmit: (event) => event.preventDefault()},
-        h('label', {for: 'prefix'}, 'Prefix'),
-        h('input', {id: 'prefix', value: prefix, autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', oninput}),
+        h('label', {for: 'prefix'}, label),
+        h('input', {id: 'prefix', value: text, autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', oninput}),
         h('span', {class: 'slot'}, button), h('span', {class: 'quiet'}, words));
 }

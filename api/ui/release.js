@@ -16,6 +16,9 @@ export const grantOf = (holder) => `${holder.token} ${holder.session}`;
 const isHeldBy = (lock, holder) => lock.holders.some((each) => grantOf(each) === grantOf(holder));
 
 /** @param {Lock} lock */
+const listsAllHolders = (lock) => lock.holders.length >= lock.holder_count;
+
+/** @param {Lock} lock */
 function nextHolderText({queue: [next], holder_count, delay}) {
     if (!next && holder_count > 1) return 'There are no waiters. The other holders keep the lock.';
     if (!next) return delay ? `There are no waiters. Another holder expired, so a lock delay applies until ${formatTime(delay.until)}.` : 'There are no waiters, so the lock becomes free.';
@@ -43,7 +46,7 @@ function releaseAction(lock, holder, asksFirst, outcome) {
         needsReason: true,
         commandFor: (/** @type {string} */ reason) => gavelCommand('locks break', lock.name, {immediately: !asksFirst, token, session, reason: reason || 'REASON'}),
         outdated(/** @type {{lock: Lock}} */ {lock: present}) {
-            if (!isHeldBy(present, holder)) return `${clientName(holder)} no longer holds the lock.`;
+            if (!isHeldBy(present, holder)) return `${clientName(holder)} no longer holds the lock${listsAllHolders(present) ? '' : ', or has moved to an earlier page'}.`;
             const isSame = releaseContext(present) === releaseContext(lock) && sharesToken(present, holder) === sharesToken(lock, holder);
             return isSame ? '' : 'The holders or the queue have changed. Close this dialog and review the lock again.';
         },
@@ -84,7 +87,7 @@ const releaseNow = (lock, holder, session) => ({
         sessionEffectText(session),
         nextHolderText(lock),
         sharesToken(lock, holder) ? `Other holders share fencing token ${holder.token}, so writes that give only this token are still accepted.`
-            : `Fencing token ${holder.token} becomes invalid. Both clients can write to any resource that does not check fencing tokens.`,
+            : `Fencing token ${holder.token} becomes invalid${listsAllHolders(lock) ? '' : ', unless another holder shares it'}. Both clients can write to any resource that does not check fencing tokens.`,
         'This cannot be undone.'],
 });
 

@@ -3,6 +3,7 @@
 import {get, orNull, pathOf} from './api.js';
 import {h} from './dom.js';
 import {authorAndReason, breadcrumb, definitionList, link, name, partialNotice, subtitle} from './parts.js';
+import {hrefTo} from './places.js';
 import {pulse} from './pulse.js';
 import {stableList} from './steady.js';
 import {formatCount, formatDuration, now, parseDuration} from './words.js';
@@ -37,11 +38,12 @@ export function sessionStatus(session, request) {
 export const metadataOf = (metadata) => Object.entries(metadata).map(([key, value], i) =>
     [i > 0 && ', ', name(key), ' ', name(typeof value === 'string' ? value : JSON.stringify(value))]);
 
-/** @param {string} heading @param {string[]} names @param {number} total */
-function locksOf(heading, names, total) {
-    const {rows, button} = stableList(heading, names, (each) => each, {limit: 200});
+/** @param {string} heading @param {string[]} names @param {number} total @param {string} id @param {string} linkText This labels the link to the session's row on the lock's view. */
+function locksOf(heading, names, total, id, linkText) {
+    const {rows, button} = stableList(heading, names, (each) => each);
     return h('section', null, subtitle(heading, button),
-        rows.length > 0 && h('table', null, h('tbody', null, rows.map(({key, isDeleted}) => h('tr', {'data-key': key, class: isDeleted && 'gone'}, h('td', null, link('locks', key)))))),
+        rows.length > 0 && h('table', null, h('tbody', null, rows.map(({key, isDeleted}) => h('tr', {'data-key': key, class: isDeleted && 'gone'}, h('td', null, link('locks', key)),
+            h('td', {class: 'number'}, !isDeleted && h('a', {href: hrefTo('locks', key, {match: id})}, linkText)))))),
         h('p', {class: 'below'}, total ? `${formatCount(total)} in total.` : 'None.'));
 }
 
@@ -58,6 +60,6 @@ export const sessionView = {
             definitionList([['Status', sessionStatus(id, session.asked_to_let_go)], ['Session', name(id)], session.identity ? ['Identity', name(session.identity)] : false,
                 ['TTL', parseDuration(session.ttl) ? formatDuration(parseDuration(session.ttl)) : 'none'], !session.isPartial && ['Ephemeral keys', session.keys],
                 Object.keys(session.metadata).length > 0 && ['Metadata', metadataOf(session.metadata)]]),
-            locksOf('Locks held', session.held, session.held_count), locksOf('Locks requested', session.waiting, session.waiting_count)],
+            locksOf('Locks held', session.held, session.held_count, id, 'Show hold'), locksOf('Locks requested', session.waiting, session.waiting_count, id, 'Show place')],
     ],
 };

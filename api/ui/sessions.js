@@ -2,12 +2,12 @@
 
 import {get} from './api.js';
 import {h} from './dom.js';
-import {partialNotice, title} from './parts.js';
+import {filter, name, pageLinks, partialNotice, title} from './parts.js';
 import {hrefTo} from './places.js';
 import {byAge, sortableList} from './sorting.js';
 import {formatAge, formatCount, formatDuration, parseDuration, pluralise} from './words.js';
 
-/** @import {Session, SessionList, View} from './shapes.js' */
+/** @import {Child, Place, Session, SessionList, View} from './shapes.js' */
 /** @import {Column} from './sorting.js' */
 
 /** IDs are numbers, and a stable list compares its keys as text. @param {Session} session */
@@ -32,20 +32,44 @@ function sessionRow({key, item, isLive, isDeleted}) {
         h('td', {class: 'number'}, isDeleted ? 'ended' : isLive && (ttl ? formatDuration(ttl) : 'none')));
 }
 
+/**
+ * Reads one page. The member searches only a part of the sessions for each request, so this continues until the page is full.
+ * @param {(path: string, parameters: Record<string, string | number | undefined>) => Promise<SessionList | null>} read
+ * @param {string | undefined} match @param {number} limit @param {string} [cursor] @returns {Promise<SessionList | null>}
+ */
+export async function readSessions(read, match, limit, cursor) {
+    const page = await read('sessions', {match, cursor, limit});
+    if (!page?.next_cursor || page.sessions.length === limit) return page;
+    const rest = await readSessions(read, match, limit - page.sessions.length, page.next_cursor);
+    return rest && {...rest, sessions: [...page.sessions, ...rest.sessions]};
+}
+
+/** @param {Place} place */
+const matchAt = ({query}) => query.get('match') || undefined;
+
+/** @param {Place} place @param {Child} [button] @param {Child} [words] */
+const matchField = (place, button, words) => filter(matchAt(place) ?? '', (typed) => hrefTo('sessions', '', {match: typed || undefined}), button, words, 'Name or ID');
+
 /** @type {View<SessionList>} */
 export const sessionsView = {
     title: () => 'Sessions',
     watches: () => ({}),
-    isPolled: true,
-    load: ({query}) => get('sessions', {cursor: query.get('cursor') ?? undefined, limit: 200}),
-    draw({query}, {sessions, next_cursor, isPartial}) {
-        const isPage = Boolean(next_cursor) || query.has('cursor');
+    isPolled: () => true,
+    load: (place) => /** @type {Promise<SessionList>} */ (readSessions(get, matchAt(place), 200, place.query.get('cursor') ?? undefined)),
+    filter: matchField,
+    draw(place, {sessions, total, next_cursor, isPartial}) {
+        const match = matchAt(place), isFirst = !place.query.has('cursor');
+        const isPage = Boolean(next_cursor) || !isFirst;
         const {rows, button, table} = sortableList('sessions', columns, sessions, keyOf, {isTruncated: Boolean(next_cursor), growsFreely: true, isPage});
+        const none = !isFirst ? 'No more sessions.' : match ? ['No session’s name contains ', name(match), ', and none has that ID.']
+            : isPartial ? 'You have no sessions.' : 'No sessions are open.';
         return [
-            title('Sessions'), isPartial && partialNotice('may list only its own sessions'),
-            h('p', {class: 'filter'}, h('span', {class: 'quiet total'}, isPage ? `Showing ${formatCount(sessions.length)}` : pluralise(sessions.length, 'session')), h('span', {class: 'slot'}, button)),
-            rows.length === 0 ? h('p', null, isPage ? 'No more sessions.' : isPartial ? 'You have no sessions.' : 'No sessions are open.') : table(rows.map(sessionRow)),
-            next_cursor && h('p', {class: 'below'}, h('a', {href: hrefTo('sessions', '', {cursor: next_cursor})}, 'Next page')),
+            title('Sessions'),
+            matchField(place, button, !isPage && !match ? pluralise(sessions.length, 'session')
+                : `Showing ${formatCount(sessions.length)}${total === undefined ? '' : ` of ${pluralise(total, 'session')}`}`),
+            isPartial && partialNotice('may list only its own sessions'),
+            rows.length === 0 ? h('p', null, none) : table(rows.map(sessionRow)),
+            pageLinks(next_cursor && hrefTo('sessions', '', {match, cursor: next_cursor}), !isFirst && hrefTo('sessions', '', {match})),
         ];
     },
 };

@@ -21,32 +21,39 @@
  *     queue_length: number, waited_since?: string, delay?: {until: string}, paused_for?: string}} ListedLock
  * @typedef {{session: string, session_name?: string, token: number, at: string, reason: string,
  *     author?: string, comment?: string, identity?: string}} Release
- * @typedef {ListedLock & {queue: (Claim & {position: number})[],
+ * @typedef {ListedLock & {queue: (Claim & {position: number})[], next_position?: number,
  *     last_release?: Release}} Lock
  * @typedef {Page & {locks: ListedLock[]}} LockList
  * @typedef {{id: string, name: string, ttl: string, metadata: Record<string, unknown>, identity?: string,
  *     held: string[], held_count: number, waiting: string[], waiting_count: number, keys: number,
  *     ends_with_locks?: boolean, created_at: string, asked_to_let_go?: Note, isPartial?: boolean}} Session
- * @typedef {Page & {sessions: Session[]}} SessionList
+ * @typedef {Page & {sessions: Session[], total?: number}} SessionList
+ * @typedef {{token: number, label: string, attempt: number, host: string, session: string, started_at: string,
+ *     ended_at?: string, state: string, exit_code?: number}} Run
+ * @typedef {{name: string, every?: string, offset?: string, attempts: number, created_at: string, succeeded_at?: string,
+ *     failures: number, overdue: boolean, run_count: number}} JobHead
+ * @typedef {JobHead & Page & {runs: Run[]}} Job
+ * @typedef {JobHead & {last_run?: Run}} ListedJob
+ * @typedef {Page & {items: ListedJob[]}} JobList
  *
  * @typedef {{author?: string, reason?: string, identity?: string}} Note
  * @typedef {Note & {key: string, modified_at: string, size: number}} Item
  * @typedef {Page & {items: Item[], folders?: {prefix: string, keys?: number}[]}} KeyList
- * @typedef {Note & {kind: string, revision: number, version: number, time: string}} Version
+ * @typedef {Note & {kind: string, revision: number, version: number, time: string, expired?: boolean}} Version
  * @typedef {{key: string, kind: string}} KeyChange
- * @typedef {Note & {revision: number, time: string, puts: number, deletes: number, changes: KeyChange[]}} LogEntry
+ * @typedef {Note & {revision: number, time: string, puts: number, deletes: number, changes: KeyChange[], expired?: boolean}} LogEntry
  * @typedef {Page & {complete: boolean, complete_from: number, revisions: LogEntry[]}} Log
  * @typedef {Note & {name: string, prefix: string, revision: number, keys: number, bytes: number, time: string}} Tag
- * @typedef {Note & {key: string, revision: number, time: string}} DeletedKey
+ * @typedef {Note & {key: string, revision: number, time: string, expired?: boolean}} DeletedKey
  * @typedef {Note & {event: string, revision: number, time?: string, key?: string, version?: number,
- *     lock?: string, token?: number, session?: string, comment?: string, name?: string, change?: string}} Change
+ *     lock?: string, token?: number, session?: string, comment?: string, name?: string, change?: string, expired?: boolean}} Change
  */
 
 /**
- * `watches` returns the parameters of the pulse that triggers reloads. `isPolled` marks a view whose changes the pulse does not report.
+ * `watches` returns the parameters of the pulse that triggers reloads. `isPolled` says whether the data can change without the pulse reporting it.
  * `filter` is also shown if the load fails, so that an invalid prefix can be corrected.
  * @template Data
- * @typedef {{title: (place: Place) => string, watches: (place: Place) => Record<string, string>, isPolled?: boolean, filter?: (place: Place) => Child,
+ * @typedef {{title: (place: Place) => string, watches: (place: Place) => Record<string, string>, isPolled?: (data: Data) => boolean, filter?: (place: Place) => Child,
  *     load: (place: Place) => Promise<Data>, draw: (place: Place, data: Data) => Child[]}} View
  */
 

@@ -47,8 +47,8 @@ const tagLabel = ({folder}, tag) => [h('b', {class: 'tag name'}, tag.name),
 
 /** @param {Timeline} data @param {LogEntry} entry */
 function entryCells(data, entry) {
-    const {revision, time, puts, deletes, changes} = entry;
-    const counts = [puts > 0 && `${pluralise(puts, 'key')} written`, deletes > 0 && `${puts > 0 ? formatCount(deletes) : pluralise(deletes, 'key')} deleted`];
+    const {revision, time, puts, deletes, changes, expired} = entry;
+    const counts = [puts > 0 && `${pluralise(puts, 'key')} written`, deletes > 0 && `${puts > 0 ? formatCount(deletes) : pluralise(deletes, 'key')} ${expired ? 'expired' : 'deleted'}`];
     const others = puts + deletes - keysNamed;
     return [h('p', {class: 'when'}, h('time', null, formatTime(time)), h('span', {class: 'revision'}, revision)), h('div', null,
         h('p', null, h('a', {href: hrefTo('compare', data.folder, {from: revision - 1, to: revision})}, counts.filter(Boolean).join(', ')), (entry.author || entry.identity || entry.reason) && ' · ', authorAndReason(entry)),

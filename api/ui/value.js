@@ -1,17 +1,17 @@
 // This module reads, writes and shows values. A value stays bytes and is never parsed and serialised again.
 
-import {authorHeaders, decodeHeader, encodeHeader, getBytes, pathOf, send} from './api.js';
+import {authorHeaders, encodeHeader, get, pathOf, send} from './api.js';
 import {diffView} from './difference.js';
 import {h} from './dom.js';
 import {indentJson, isJsonType} from './json.js';
 import {name} from './parts.js';
 import {redraw} from './signals.js';
-import {formatSize} from './words.js';
+import {clockNow, formatSize, parseDuration} from './words.js';
 
 /**
- * `text` is null unless it encodes to the same bytes.
+ * `text` is null unless it encodes to the same bytes. `ttl` is empty for a key without one, and `expiresAt` is known only for a current value.
  * @typedef {{key: string, revision: number, createRevision: number, version: number, type: string, session: string, author: string,
- *     identity: string, reason: string, bytes: Uint8Array<ArrayBuffer>, text: string | null}} Value
+ *     identity: string, reason: string, ttl: string, expiresAt: number | null, bytes: Uint8Array<ArrayBuffer>, text: string | null}} Value
  * @typedef {Value & {text: string}} TextValue
  */
 
@@ -29,25 +29,24 @@ function asText(bytes) {
 
 /** @param {string} key @param {string} [revision] @returns {Promise<Value>} */
 export async function readValue(key, revision) {
-    const {headers, bytes} = await getBytes(pathOf('config', key), {revision});
+    const item = await get(pathOf('config', key), {revision, meta: true, values: 'base64'});
+    const bytes = Uint8Array.from(atob(item.value), (each) => each.charCodeAt(0));
     return {
-        key, bytes, text: asText(bytes), type: decodeHeader(headers.get('Content-Type')), author: decodeHeader(headers.get('Gavel-Author')),
-        // A compressing proxy turns the tag into a weak one.
-        revision: Number(headers.get('ETag')?.replace(/\D/g, '')), version: Number(headers.get('Gavel-Version')), session: headers.get('Gavel-Session') ?? '',
-        createRevision: Number(headers.get('Gavel-Create-Revision')), identity: decodeHeader(headers.get('Gavel-Identity')),
-        reason: decodeHeader(headers.get('Gavel-Reason')),
+        key, bytes, text: asText(bytes), type: item.content_type, revision: item.revision, createRevision: item.create_revision, version: item.version,
+        session: item.session ?? '', author: item.author, identity: item.identity ?? '', reason: item.reason,
+        ttl: item.ttl ?? '', expiresAt: item.expires_in ? clockNow() + parseDuration(item.expires_in) : null,
     };
 }
 
 /**
  * Writes only if the key is still `expected`, where null means absent. Returns the new version.
- * @param {{key: string, type: string, bytes: Uint8Array<ArrayBuffer>}} value @param {Value | null} expected
+ * @param {{key: string, type: string, ttl: string, bytes: Uint8Array<ArrayBuffer>}} value @param {Value | null} expected
  * @param {string} reason @param {Record<string, string>} fields @returns {Promise<number>}
  */
-export async function putValue({key, type, bytes}, expected, reason, fields) {
+export async function putValue({key, type, ttl, bytes}, expected, reason, fields) {
     /** @type {Record<string, string>} */
     const condition = expected ? {'If-Match': `"${expected.revision}"`} : {'If-None-Match': '*'};
-    return (await send('PUT', pathOf('config', key), {}, {...fields, ...condition, ...authorHeaders(reason), 'Content-Type': encodeHeader(type)}, bytes)).version;
+    return (await send('PUT', pathOf('config', key), {ttl: ttl || undefined}, {...fields, ...condition, ...authorHeaders(reason), 'Content-Type': encodeHeader(type)}, bytes)).version;
 }
 
 /** Deletes the key only if it still has this value. @param {Value} expected @param {string} reason @param {Record<string, string>} fields */

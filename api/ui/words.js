@@ -59,6 +59,13 @@ export function formatDuration(ms) {
     return `${Math.floor(s / 86400)} d ${Math.floor(s / 3600) % 24} h`;
 }
 
+/** Shows a duration of the API without rounding, such as "1 d" or "1 h 30 min". @param {string} duration */
+export function formatPeriod(duration) {
+    const ms = parseDuration(duration);
+    const counts = {d: Math.floor(ms / 86400000), h: Math.floor(ms / 3600000) % 24, min: Math.floor(ms / 60000) % 60, s: Math.round(ms % 60000) / 1000};
+    return Object.entries(counts).filter(([, count]) => count > 0).map(([unit, count]) => `${count} ${unit}`).join(' ');
+}
+
 /** @param {string} time */
 export const formatAge = (time) => formatDuration(now() - Date.parse(time));
 

@@ -146,9 +146,15 @@ def test_the_list_of_sessions_follows_the_cluster(run: Run, width: int) -> None:
 
         for number in range(191):
             open_session(member, f'late-{number}')
-        tab.go('sessions', 'Showing 200', '200 loaded rows')
+        tab.go('sessions', 'Showing 200 of 201 sessions', '200 loaded rows')
         tab.go(tab.script('return document.querySelector(".below a").hash.slice(2)'), 'late-190')
         assert tab.texts('td a') == ['late-190']
+        tab.press('First page')
+        tab.sees('Showing 200 of')
+        tab.enter('#prefix')
+        tab.type('ATE-19')
+        tab.sees('Showing 2 of 201 sessions')
+        assert tab.texts('td a') == ['late-19', 'late-190']
 
 
 def test_a_session_without_a_ttl_is_not_shown_as_expiring(run: Run) -> None:

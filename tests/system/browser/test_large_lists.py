@@ -2,7 +2,7 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from selenium.webdriver import ActionChains
+from selenium.webdriver import ActionChains, Keys
 
 from support.asking import await_that
 from support.cluster import Cluster
@@ -55,6 +55,47 @@ def test_of_100000_locks_it_shows_a_page_and_finds_any(run: Run) -> None:
         tab.search('job/054321', 'Only the first 10\u202f000 locks', '1 matching lock')
         tab.press('job/054321')
         tab.sees('Held by worker-54000')
+
+
+def test_the_last_of_2000_holders_and_waiters_is_found(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab, ThreadPoolExecutor(32) as pool:
+        cluster.start()
+        member = cluster.members[0]
+
+        def share(name: str) -> int:
+            body = {'mode': 'shared', 'session_name': name}
+            return int(call(member, 'PUT', 'locks/pool?ttl=10m', body)['token'])
+
+        def queue(name: str) -> None:
+            wait_for(member, 'pool', open_session(member, name))
+
+        list(pool.map(share, ['reader'] * 1_000))
+        token = share('last-reader')
+        list(pool.map(queue, ['writer'] * 1_000))
+        queue('last-writer')
+        tab.go('', 'pool')
+        tab.search('LAST-W', '1 matching session')
+        tab.check_layout('search-waiter')
+        tab.press('pool')
+        tab.sees('Showing 0 of 1\u202f001 holders and 1 of 1\u202f001 waiters')
+        assert tab.texts('td')[:2] == ['1001', 'last-writer']
+
+        tab.enter('#prefix')
+        tab.type_over('nobody')
+        tab.sees('No holder or waiter matches nobody')
+        tab.type_over('last-')
+        tab.sees('last-reader', 'last-writer')
+        tab.check_layout('lock-filter')
+        tab.press('Force release…')
+        tab.type('it hangs', Keys.TAB, 'ada')
+        tab.press('Ask to release')
+        tab.sees('last-reader was asked to release the lock (ada: it hangs)')
+
+        tab.go(f'locks/pool?token={token}', 'is still valid', 'Showing 200 of')
+        while following := tab.script('return document.querySelector(".below a[href*=from]")?.hash'):
+            tab.go(following[2:])
+            await_that('the page has loaded', lambda: not tab.texts('.leaving'))
+        tab.sees('last-reader', 'last-writer', 'First page')
 
 
 def churn(member: Member, sessions: list[str], turn: int) -> list[str]:

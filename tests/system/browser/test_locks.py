@@ -153,7 +153,7 @@ def test_a_lock_delay_can_be_ended_and_an_unknown_name_is_not_called_free(run: R
         cluster.start()
         member = cluster.members[0]
         hold(member, 'delayed', call(member, 'POST', 'sessions', {'ttl': '2s', 'lock_delay': '60s'})['id'])
-        tab.go('locks/dealyed', 'No lock with this name')
+        tab.go('locks/dealyed', 'No lock with this name', 'Search in all parts of names')
         tab.go('locks/delayed', 'Lock delay until', 'No client can acquire the lock')
         tab.press('End the delay…')
         tab.type('the host is off')

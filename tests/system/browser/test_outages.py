@@ -58,6 +58,7 @@ def test_a_dead_learner_does_not_block_the_steps_of_a_replacement(run: Run) -> N
         learner.kill()
         cluster.members.remove(learner)
         tab.sees('gavel member rm n2', '--join-as learner')
+        tab.go('members/n2', 'Unreachable', 'gavel member rm n2')
 
 
 def test_a_plan_that_counts_a_missing_member_cannot_be_carried_out(run: Run) -> None:
@@ -84,6 +85,7 @@ def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
         for member in others:
             member.kill()
         tab.sees('No leader is reachable.', 'n1 cannot reach n2 and n3', 'may be stale')
+        assert 'lock holders cannot renew their sessions and stop their work' in tab.text('.findings')
         assert tab.text('#said') == 'No leader is reachable. Changes are disabled.'
         assert tab.script('return [...document.querySelectorAll(".advice a")].map((each) => each.href)') == [
             f'http://127.0.0.1:{each.port}/' for each in others]
@@ -91,6 +93,8 @@ def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
         tab.go('locks/l', 'Held by holder', 'cannot reach a leader')
         assert tab.is_disabled('Force release…')
         tab.go('members/n2', 'only while the cluster has a leader')
+        tab.press('View health')
+        tab.sees('Start the members that are down')
         tab.go('sessions', 'holder', '1 session')
         tab.go('config/a', 'kept', 'No leader is reachable')
         assert tab.is_disabled('Edit…') and tab.is_disabled('Delete…')

@@ -121,7 +121,7 @@ def test_a_view_says_when_rights_hide_a_part_of_it(run: Run) -> None:
         for place, words, notices in (('locks', '1 lock', 1), ('locks?prefix=deploy/', '1 lock', 0),
                                       ('config', '1 name', 1), ('config/deploy/', '1 name', 0),
                                       ('sessions', 'You have no sessions', 1),
-                                      ('find/web', '1 matching key', 2)):
+                                      ('find/web', '1 matching key', 3)):
             tab.go('members', 'no read permission on members')
             tab.go(place, words)
             assert len(tab.texts('.partial')) == notices and 'cron' not in tab.text(), place
