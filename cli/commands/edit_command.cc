@@ -41,6 +41,7 @@ struct Original {
     std::string content_type{};
     std::string etag{};     // Empty: there was no such key.
     std::string session{};  // Of an ephemeral key.
+    std::string ttl{};
 };
 
 // The command of the one who edits, for a shell: it may have options. None without a terminal,
@@ -109,7 +110,8 @@ private:
         original_ = {.value = answer->body,
                      .content_type = std::string(answer->header("content-type")),
                      .etag = std::string(answer->header("etag")),
-                     .session = std::string(answer->header("gavel-session"))};
+                     .session = std::string(answer->header("gavel-session")),
+                     .ttl = std::string(answer->header("gavel-ttl"))};
         if (original_.etag.empty()) {
             throw CommandFailure(
                 Failure{.code = "bad-answer",
@@ -177,6 +179,7 @@ private:
         // It stays as ephemeral as it is; a put without a session would make it an ordinary key.
         if (!original_.session.empty())
             put.target += "?session=" + percent_encode(original_.session);
+        if (!original_.ttl.empty()) put.target += "?ttl=" + percent_encode(original_.ttl);
         if (original_.etag.empty()) {
             put.headers.emplace_back("If-None-Match", "*");
         } else {

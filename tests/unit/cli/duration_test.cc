@@ -41,5 +41,13 @@ TEST(Duration, IsWrittenInTheLargestUnitThatLosesNothing) {
     EXPECT_EQ(format_duration(milliseconds(0)), "0ms");
 }
 
+TEST(Duration, IsShortenedToTwoUnitsForPeople) {
+    EXPECT_EQ(brief_duration("59.5s"), "59.5s");
+    EXPECT_EQ(brief_duration("90.25s"), "1m30s");
+    EXPECT_EQ(brief_duration("86399.2s"), "23h59m");
+    EXPECT_EQ(brief_duration("2592000s"), "720h");
+    EXPECT_EQ(brief_duration("soon"), "soon");
+}
+
 }  // namespace
 }  // namespace gavel::cli
