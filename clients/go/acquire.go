@@ -37,11 +37,21 @@ type acquisition struct {
 	refusal error    // This is the error of the latest request.
 	held    error    // This is the latest lock-held error.
 	try     *request // This is the latest request that does not wait.
+	token   int64    // This is the token of the latest grant.
 }
 
 type grant struct {
-	Token   int64
-	Session string
+	Token          int64
+	Session, Label string
+	Attempt        int
+}
+
+// unused returns what a release reports if no work has run under the grant.
+func (g grant) unused() runResult {
+	if g.Label == "" {
+		return ""
+	}
+	return notStarted
 }
 
 func (c *Client) acquire(ctx context.Context, names []string, w lockConfig) (lock *Lock, err error) {
@@ -135,7 +145,7 @@ func (a *acquisition) inOneRequest(ctx context.Context) (*Lock, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, token, err := a.client.openByAcquire(ctx, r, a.sessionConfig, a.patience(a.firstPatience()), a.mayQueueAtOnce(ctx))
+	s, granted, err := a.client.openByAcquire(ctx, r, a.sessionConfig, a.patience(a.firstPatience()), a.mayQueueAtOnce(ctx), a.job())
 	if nested := a.record(ctx, r, err); nested != nil {
 		return nil, nested
 	}
@@ -143,8 +153,8 @@ func (a *acquisition) inOneRequest(ctx context.Context) (*Lock, error) {
 	case err == nil:
 		claim, _ := s.claim(a.names) // A new session has no other claims.
 		var lock *Lock
-		if token != 0 {
-			lock, err = a.awaitLock(ctx, s, claim, token)
+		if granted.Token != 0 {
+			lock, err = a.awaitLock(ctx, s, claim, granted)
 		} else {
 			a.held = failure(nil, "lock-held", "the lock is held")
 			a.refusal = a.held
@@ -165,11 +175,19 @@ func (a *acquisition) inOneRequest(ctx context.Context) (*Lock, error) {
 // abandon closes a single-lock session that did not get its lock. It returns nil if there is time for another
 // session.
 func (a *acquisition) abandon(s *Session, err error) error {
-	s.Close()
-	if err == nil && a.left() <= 0 {
+	s.abandon(a.job(), a.token)
+	if a.token = 0; err == nil && a.left() <= 0 {
 		return errDeadline
 	}
 	return err
+}
+
+// job returns the name of the lock if the acquire asks for a run, and "" otherwise.
+func (a *acquisition) job() string {
+	if a.run == nil {
+		return ""
+	}
+	return a.names[0]
 }
 
 func (a *acquisition) inSharedSession(ctx context.Context, s *Session) (*Lock, error) {
@@ -183,6 +201,9 @@ func (a *acquisition) inSharedSession(ctx context.Context, s *Session) (*Lock, e
 	if err != nil {
 		return nil, err
 	}
+	if a.run != nil {
+		s.hasRuns.Store(true)
+	}
 	lock, err := a.acquireIn(ctx, s, claim)
 	if lock != nil {
 		return lock, nil
@@ -191,7 +212,9 @@ func (a *acquisition) inSharedSession(ctx context.Context, s *Session) (*Lock, e
 	if err == nil {
 		return nil, failure(nil, "session-not-found", "session %s has expired or was closed", s.id)
 	}
-	a.withdraw(s)
+	if asError(err).Code != "already-run" {
+		a.withdraw(s, claim)
+	}
 	return nil, err
 }
 
@@ -200,18 +223,18 @@ func (a *acquisition) inSharedSession(ctx context.Context, s *Session) (*Lock, e
 func (a *acquisition) acquireIn(ctx context.Context, s *Session, claim *claim) (*Lock, error) {
 	for queues, rest := a.isHeld() || a.mayHavePendingTry(), firstPause; !s.isOver(); {
 		sent := time.Now()
-		token, err := a.sendAcquire(ctx, s, claim, queues && a.nested == "")
+		granted, err := a.sendAcquire(ctx, s, claim, queues && a.nested == "")
 		if time.Since(sent) >= rejectionTime {
 			rest = firstPause // The next request must arrive before the waiter leaves the queue.
 		}
 		switch code := asError(err).Code; {
-		case err == nil && a.isBeingReleased(claim, token):
-			s.release(a.names, token)
+		case err == nil && (a.isBeingReleased(claim, granted.Token) || !a.hasAskedFor(granted)):
+			a.giveBack(s, claim, granted)
 			if a.left() > -leastPatience {
 				continue // The lock is probably free now, so retry even with a timeout of 0.
 			}
 		case err == nil:
-			if lock, err := a.awaitLock(ctx, s, claim, token); lock != nil || err != nil {
+			if lock, err := a.awaitLock(ctx, s, claim, granted); lock != nil || err != nil {
 				return lock, err
 			}
 		case code == "session-not-found":
@@ -283,14 +306,29 @@ func (a *acquisition) isBeingReleased(claim *claim, token int64) bool {
 	return false
 }
 
+// hasAskedFor is false for the hold that an abandoned acquire with another label has got in a shared session.
+func (a *acquisition) hasAskedFor(granted grant) bool {
+	label, hasLabel := a.run["once"]
+	return (a.run != nil) == (granted.Label != "") && (!hasLabel || label == granted.Label)
+}
+
+func (a *acquisition) giveBack(s *Session, claim *claim, granted grant) {
+	result := granted.unused()
+	if a.isBeingReleased(claim, granted.Token) {
+		result = ""
+	}
+	s.release(a.names, granted.Token, result)
+}
+
 // awaitLock waits until the lease is fresh enough, and then returns the lock. It returns nil if the session is
 // gone or the time has run out.
-func (a *acquisition) awaitLock(ctx context.Context, s *Session, claim *claim, token int64) (*Lock, error) {
+func (a *acquisition) awaitLock(ctx context.Context, s *Session, claim *claim, granted grant) (*Lock, error) {
+	a.token = granted.Token
 	end := time.Now().Add(a.patience(forever))
 	for ctx.Err() == nil {
 		s.mutex.Lock()
 		if !s.isOver() && s.age() < s.jeopardyAt() {
-			claim.lock = newHold(s, a.names, token, a.lockConfig)
+			claim.lock = newHold(s, a.names, granted, a.lockConfig)
 		}
 		held, changed := claim.lock, s.changed
 		s.mutex.Unlock()
@@ -305,16 +343,16 @@ func (a *acquisition) awaitLock(ctx context.Context, s *Session, claim *claim, t
 	return nil, ctx.Err()
 }
 
-// sendAcquire sends one acquire and returns the fencing token. A queued request asks for a long wait, because a
-// wait that times out at the server loses its place in the queue.
-func (a *acquisition) sendAcquire(ctx context.Context, s *Session, claim *claim, queues bool) (int64, error) {
+// sendAcquire sends one acquire. A queued request asks for a long wait, because a wait that times out at the server
+// loses its place in the queue.
+func (a *acquisition) sendAcquire(ctx context.Context, s *Session, claim *claim, queues bool) (grant, error) {
 	members, wait := a.client.members, "0s"
 	if queues {
 		wait = "10m"
 	}
 	r, err := a.request(s, wait)
 	if err != nil {
-		return 0, err
+		return grant{}, err
 	}
 	r.interrupt, r.isQueued = claim.interrupt, queues
 	keepsLimit := a.isAtLimit() && a.endsSoon(ctx)
@@ -331,14 +369,14 @@ func (a *acquisition) sendAcquire(ctx context.Context, s *Session, claim *claim,
 	}
 	if err == nil || asError(err).Status != 0 || !keepsLimit {
 		if nested := a.record(ctx, r, err); nested != nil {
-			return 0, nested
+			return grant{}, nested
 		}
 	}
 	var granted grant
 	if err == nil {
 		err = got.decode(&granted)
 	}
-	return granted.Token, err
+	return granted, err
 }
 
 // request builds an acquire, which opens its own session if s is nil.
@@ -361,6 +399,9 @@ func (a *acquisition) request(s *Session, wait string) (*request, error) {
 		if a.lockDelay != 0 {
 			body["lock_delay"] = milliseconds(a.lockDelay)
 		}
+	}
+	for name, value := range a.run {
+		body[name] = value
 	}
 	if a.metadata != nil {
 		body["metadata"] = a.metadata
@@ -400,12 +441,13 @@ func (a *acquisition) leaveAfter(s *Session) time.Duration {
 }
 
 // withdraw leaves the queue with an acquire that does not wait. A delayed DELETE could release the next hold.
-func (a *acquisition) withdraw(s *Session) {
+func (a *acquisition) withdraw(s *Session, claim *claim) {
+	a.run = nil // Other hosts would skip a label while a withdrawal holds its run.
 	var granted grant
 	r, err := a.request(s, "0s")
 	limit := s.cleanupLimit()
 	if err == nil && a.client.members.callJSON(context.Background(), r, 3*limit, limit, &granted) == nil {
-		s.release(a.names, granted.Token)
+		a.giveBack(s, claim, granted)
 	}
 }
 

@@ -72,7 +72,19 @@ func decodePage(text []byte) (p page, err error) {
 type event struct {
 	*Entry
 	isPut    bool
+	isExpiry bool
 	isShared bool // Several subscribers have the entry, so none may modify it.
+}
+
+func (j *jsonReader) eventField(name []byte, into *event, likelyType string) {
+	switch string(name) {
+	case "event":
+		into.isPut = j.stringLike("put") == "put"
+	case "expired":
+		into.isExpiry = j.boolean()
+	default:
+		j.entryField(name, into.Entry, likelyType)
+	}
 }
 
 type pollResponse struct {
@@ -92,13 +104,7 @@ func decodePoll(text []byte) (p pollResponse, err error) {
 			known, likelyType := layout{}, ""
 			j.array(func() {
 				e := event{Entry: &Entry{}}
-				j.objectLike(&known, func(name []byte) {
-					if string(name) == "event" {
-						e.isPut = j.stringLike("put") == "put"
-					} else {
-						j.entryField(name, e.Entry, likelyType)
-					}
-				})
+				j.objectLike(&known, func(name []byte) { j.eventField(name, &e, likelyType) })
 				p.events, likelyType = append(p.events, e), e.ContentType
 			})
 		default:

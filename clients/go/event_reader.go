@@ -66,7 +66,7 @@ func (r *eventReader) decode(kind string, data []byte, into *message) error {
 	switch kind {
 	case "put", "delete":
 		e := event{Entry: &Entry{}, isPut: kind == "put"}
-		err := readJSON(data, func(j *jsonReader, name []byte) { j.entryField(name, e.Entry, r.likelyType) })
+		err := readJSON(data, func(j *jsonReader, name []byte) { j.eventField(name, &e, r.likelyType) })
 		into.events, r.likelyType = append(into.events, e), e.ContentType
 		return err
 	case "bookmark":

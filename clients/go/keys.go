@@ -37,6 +37,7 @@ type writeConfig struct {
 	ifRevision     *int64
 	guard          *Lock
 	session        *Session
+	ttl            string
 	contentType    string
 	recursive      bool
 	author, reason string
@@ -57,6 +58,11 @@ func Guard(lock *Lock) WriteOption {
 // replacing an ordinary key requires IfRevision.
 func Ephemeral(s *Session) WriteOption {
 	return func(w *writeConfig) { w.session, w.hasNil = s, w.hasNil || s == nil }
+}
+
+// ExpireAfter gives a key a TTL, after which it is deleted. A put without it makes the key permanent.
+func ExpireAfter(ttl time.Duration) WriteOption {
+	return func(w *writeConfig) { w.ttl = milliseconds(ttl) }
 }
 
 // ContentType sets the content type of the value. By default, a key keeps its type, and a new key gets
@@ -108,6 +114,16 @@ func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
 	return entryOf(key, got)
 }
 
+// KeyTTL returns the TTL that the last put of a key has set, or 0. It returns ErrNotFound if the key does not exist.
+func (c *Client) KeyTTL(ctx context.Context, key string) (time.Duration, error) {
+	var metadata struct{ TTL string }
+	r := newRequest("GET", "/v1/config/"+quote(key)+"?meta=true")
+	if err := c.members.callJSON(ctx, r, usualPatience, usualAttempt, &metadata); err != nil {
+		return 0, err
+	}
+	return time.ParseDuration(either(metadata.TTL, "0"))
+}
+
 func entryOf(key string, got *response) (Entry, error) {
 	revision, badRevision := strconv.ParseInt(strings.Trim(got.header.Get("ETag"), `W/"`), 10, 64)
 	version, badVersion := strconv.ParseInt(got.header.Get("Gavel-Version"), 10, 64)
@@ -141,8 +157,13 @@ func (c *Client) put(ctx context.Context, key string, value []byte, w writeConfi
 		return 0, err
 	}
 	r := newBatchable(callLane, "PUT", "/v1/config/"+quote(key))
-	if w.session != nil {
+	switch {
+	case w.session != nil && w.ttl != "":
+		return 0, badArgument("an ephemeral key cannot have ExpireAfter")
+	case w.session != nil:
 		r.target += "?session=" + w.session.id
+	case w.ttl != "":
+		r.target += "?ttl=" + w.ttl
 	}
 	r.body = cloneBytes(value) // The transport may still read it after a cancelled call has returned.
 	if w.contentType != "" {
@@ -158,8 +179,8 @@ func (c *Client) put(ctx context.Context, key string, value []byte, w writeConfi
 // Delete removes a key and reports whether it existed.
 func (c *Client) Delete(ctx context.Context, key string, options ...WriteOption) (bool, error) {
 	w, r := newWriteConfig(options), newBatchable(callLane, "DELETE", "/v1/config/"+quote(key))
-	if w.session != nil || w.contentType != "" {
-		return false, badArgument("Delete does not accept Ephemeral or ContentType")
+	if w.session != nil || w.ttl != "" || w.contentType != "" {
+		return false, badArgument("Delete does not accept Ephemeral, ExpireAfter or ContentType")
 	}
 	if w.recursive {
 		r.target += "?recursive=true"

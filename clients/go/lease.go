@@ -130,11 +130,14 @@ func (s *Session) renew(ctx context.Context, r *request) error {
 // reconcile compares the locks that the cluster reports for the session with the local state. The caller must
 // hold the mutex.
 func (s *Session) reconcile(ctx context.Context, renewed renewal) {
-	held, strays := map[string]int64{}, map[string]int64{}
+	held, strays, results := map[string]int64{}, map[string]int64{}, map[string]runResult{}
 	for _, each := range renewed.Held {
 		held[each.Name] = each.Token
 		// An abandoned request may have been executed, and a late response may report an earlier hold.
 		if s.claims[each.Name] == nil && !s.isSingleLock && each.Token >= s.released[each.Name] {
+			if s.hasRuns.Load() && each.Token > s.released[each.Name] {
+				results[each.Name] = notStarted
+			}
 			strays[each.Name], s.released[each.Name] = each.Token, each.Token
 		}
 	}
@@ -150,7 +153,7 @@ func (s *Session) reconcile(ctx context.Context, renewed renewal) {
 	if len(strays) > 0 {
 		s.start(func() {
 			for name, token := range strays {
-				s.sendRelease(ctx, name, token)
+				s.sendRelease(ctx, name, token, results[name])
 			}
 		})
 	}

@@ -32,6 +32,8 @@ type Lock struct {
 type lockFacts struct {
 	names   []string
 	token   int64
+	label   string
+	attempt int
 	session *Session
 	lost    chan struct{}
 }
@@ -48,6 +50,7 @@ type hold struct {
 	// The session's mutex guards these fields.
 	why        string // This says why the lock was lost.
 	isReleased bool
+	result     runResult
 	passedOn   *stamp // From this time, another client may hold the lock.
 	holdLimit  *time.Timer
 	contexts   map[context.Context]func(cause error)
@@ -65,9 +68,10 @@ func newLock(h *hold) *Lock {
 }
 
 // newHold creates a held lock. The caller must hold the session's mutex.
-func newHold(s *Session, names []string, token int64, w lockConfig) *hold {
-	l := &hold{lockFacts: lockFacts{names, token, s, make(chan struct{})}, exitsOnLoss: w.exitsOnLoss, isElection: w.isElection,
-		hasWork: w.hasWork, endsAt: time.Now().Add(w.holdAtMost), contexts: map[context.Context]func(error){}}
+func newHold(s *Session, names []string, g grant, w lockConfig) *hold {
+	l := &hold{lockFacts: lockFacts{names, g.Token, g.Label, g.Attempt, s, make(chan struct{})}, exitsOnLoss: w.exitsOnLoss,
+		isElection: w.isElection, hasWork: w.hasWork, endsAt: time.Now().Add(w.holdAtMost), result: g.unused(),
+		contexts: map[context.Context]func(error){}}
 	if w.holdAtMost < forever {
 		l.holdLimit = time.AfterFunc(w.holdAtMost, func() {
 			s.mutex.Lock()
@@ -80,6 +84,12 @@ func newHold(s *Session, names []string, token int64, w lockConfig) *hold {
 
 // Token returns the fencing token. Pass it to the protected resource, which should check it.
 func (l *Lock) Token() int64 { return l.token }
+
+// Label returns the label of a run, or "" unless the lock comes from RunOnce.
+func (l *Lock) Label() string { return l.label }
+
+// Attempt returns the number of a run among those of its label, from 1.
+func (l *Lock) Attempt() int { return l.attempt }
 
 // Names returns the names of the acquired locks.
 func (l *Lock) Names() []string { return append([]string(nil), l.names...) }
@@ -158,6 +168,10 @@ func (l *Lock) Release() error {
 		s.mutex.Lock()
 		l.checkExpiry()
 		l.isReleased = true
+		result := l.result
+		if l.why != "" && result != notStarted {
+			result = ""
+		}
 		if l.holdLimit != nil {
 			l.holdLimit.Stop()
 		}
@@ -167,10 +181,10 @@ func (l *Lock) Release() error {
 
 		var wasHeld bool
 		// Closing a session reports only whether it still held any lock.
-		if s.isSingleLock && len(l.names) == 1 {
+		if s.isSingleLock && len(l.names) == 1 && result == "" {
 			wasHeld = s.Close() == nil
 		} else {
-			wasHeld = s.release(l.names, l.token)
+			wasHeld = s.release(l.names, l.token, result)
 			s.forget(l.names)
 			if s.isSingleLock || s.isCloseDeferred.Load() {
 				s.Close()

@@ -23,8 +23,10 @@ type lockConfig struct {
 	metadata         map[string]any
 	exitsOnLoss      bool
 	isElection       bool
+	isRun            bool
 	hasWork          bool
 	session          *Session
+	run              object // These fields of the acquire make its grant a run.
 }
 
 type lockOption func(*lockConfig)
@@ -85,6 +87,12 @@ func (c *Client) newLockConfig(options []LockOption) (lockConfig, error) {
 	}
 	if w.session != nil && (w.hasSessionConfig || w.holdAtMost < forever) {
 		return w, badArgument("TTL, LockDelay, SessionName and HoldAtMost cannot be used with an existing session")
+	}
+	if !w.isRun && w.run != nil {
+		return w, badArgument("Label, Every, Offset and Attempts are options of RunOnce")
+	}
+	if w.isRun && (w.run["once"] == "" || w.run["once"] == nil && w.run["every"] == nil) {
+		return w, badArgument("RunOnce requires a Label that is not empty, or Every")
 	}
 	if w.timeout < 0 {
 		return w, badArgument("Timeout must not be negative: pass 0 to try once, or omit it for no limit")

@@ -38,6 +38,7 @@ type poller struct {
 // A delivery is the result of one poll, or of one wait for the feed.
 type delivery struct {
 	updates  []Update
+	events   []event // The updates were made from these, unless they are a snapshot.
 	position string
 	sent     stamp
 	// isCurrent means that the position covers every write that was completed before the time sent.
@@ -76,8 +77,8 @@ func (p *poller) deliver(n news, since string) delivery {
 	if n.hasContact {
 		p.onAttempt(nil, 0)
 	}
-	return delivery{updates: p.updatesOf(n.events, since), position: positionAt(n.revision, since), sent: n.confirmed,
-		isCurrent: true}
+	return delivery{updates: p.updatesOf(n.events, since), events: n.events, position: positionAt(n.revision, since),
+		sent: n.confirmed, isCurrent: true}
 }
 
 // close leaves the feed. A later call of next polls again.
@@ -120,7 +121,7 @@ func (p *poller) pollOnce(ctx context.Context, since string, wait time.Duration)
 	if err != nil {
 		return delivery{}, err
 	}
-	return delivery{p.updatesOf(polled.events, polled.position), polled.position, sent, !polled.hasMore, got.isPartial()}, nil
+	return delivery{p.updatesOf(polled.events, polled.position), polled.events, polled.position, sent, !polled.hasMore, got.isPartial()}, nil
 }
 
 // snapshot returns all pages of the prefix as updates. It fetches them at once, because the cluster keeps their

@@ -30,6 +30,7 @@ type Session struct {
 	closing         sync.Once
 	closeError      error
 	isCloseDeferred atomic.Bool
+	hasRuns         atomic.Bool  // An acquire in this shared session has asked for a run.
 	roundTrip       atomic.Int64 // This is measured when the session is opened, and at each keep-alive.
 
 	mutex     sync.Mutex // This guards the fields below, and the state of the session's locks.
@@ -102,9 +103,9 @@ func (s *Session) restartLease(ctx context.Context, id string, patience time.Dur
 // longestQueueFor limits the wait of an acquire that opens its own session. Then it needs the session, for keep-alives.
 const longestQueueFor = 250 * time.Millisecond
 
-// openByAcquire sends an acquire that opens its own session. It returns that session and the token, which is 0 if
-// the session is still in the queue.
-func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig, patience time.Duration, queues bool) (*Session, int64, error) {
+// openByAcquire sends an acquire that opens its own session. It returns that session and the grant, whose token
+// is 0 if the session is still in the queue.
+func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig, patience time.Duration, queues bool, job string) (*Session, grant, error) {
 	s := c.newSession(t, true)
 	limit := s.openingLimit(patience)
 	queueFor := shorter(longestQueueFor, limit/4)
@@ -115,20 +116,20 @@ func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig,
 	got, err := c.sequencer.write(ctx, r, patience, limit, func(late *response) {
 		if late.decode(&granted) == nil {
 			s.begin(granted.Session, r.took)
-			s.Close()
+			s.abandon(job, 0)
 		}
 	})
 	if err == nil {
 		err = got.decode(&granted)
 	}
 	if err != nil {
-		return nil, 0, err
+		return nil, grant{}, err
 	}
 	if granted.Token == 0 {
 		r.took = longer(r.took-queueFor, 0)
 	}
 	s.begin(granted.Session, r.took)
-	return s, granted.Token, nil
+	return s, granted, nil
 }
 
 // newSession returns a session that is about to be opened. Its lease starts now, because a retry gets the
@@ -191,12 +192,20 @@ func (s *Session) Close() error {
 		s.end("the session was closed", false)
 		s.stopKeepAlive()
 		s.stopWatching()
-		if s.cleanUp(context.Background(), "/v1/sessions/"+s.id) == wasGone {
+		if s.cleanUp(context.Background(), "/v1/sessions/"+s.id, 0) == wasGone {
 			s.closeError = failure(ErrLost, "session-not-found", "session %s had already expired or been closed", s.id)
 		}
 		s.running.Wait()
 	})
 	return s.closeError
+}
+
+// abandon closes the session of a failed acquire. That alone would use up an attempt of a granted run.
+func (s *Session) abandon(job string, token int64) {
+	if job != "" {
+		s.release([]string{job}, token, notStarted)
+	}
+	s.Close()
 }
 
 // deferClose reports whether work still runs under a lock of the session. Its release then closes the session.
@@ -323,23 +332,30 @@ func (s *Session) forget(names []string) {
 }
 
 // release reports whether all the locks were held. The caller must have claimed the names.
-func (s *Session) release(names []string, token int64) bool {
+func (s *Session) release(names []string, token int64, run runResult) bool {
 	wereHeld, last := true, isDone
 	for _, name := range names {
 		s.mutex.Lock()
 		s.released[name] = token
 		s.mutex.Unlock()
 		if last != isUnknown { // Otherwise the next keep-alive finds the remaining locks.
-			last = s.sendRelease(context.Background(), name, token)
+			last = s.sendRelease(context.Background(), name, token, run)
 			wereHeld = wereHeld && last != wasGone
 		}
 	}
 	return wereHeld
 }
 
-// sendRelease includes the token, so that a delayed request cannot release the next hold.
-func (s *Session) sendRelease(ctx context.Context, name string, token int64) cleanupResult {
-	result := s.cleanUp(ctx, fmt.Sprintf("/v1/locks/%s?session=%s&token=%d", quote(name), s.id, token))
+// sendRelease includes the token, so that a delayed request cannot release the next hold. The token may be 0 only
+// before the session is closed.
+func (s *Session) sendRelease(ctx context.Context, name string, token int64, run runResult) cleanupResult {
+	target, patience := "/v1/locks/"+quote(name)+"?session="+s.id, time.Duration(0)
+	if token != 0 {
+		if target += fmt.Sprint("&token=", token); run != "" {
+			patience = s.ttl // Expiry would release the lock, but lose the result of the run.
+		}
+	}
+	result := s.cleanUp(ctx, target+string(run), patience)
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if result != isUnknown && s.released[name] == token {
@@ -362,10 +378,10 @@ func (s *Session) cleanupLimit() time.Duration {
 	return shorter(longer(cleanupPatience/3, 5*time.Duration(s.roundTrip.Load())), usualAttempt)
 }
 
-func (s *Session) cleanUp(ctx context.Context, target string) cleanupResult {
+func (s *Session) cleanUp(ctx context.Context, target string, patience time.Duration) cleanupResult {
 	r := newBatchable(callLane, "DELETE", target)
 	limit := s.cleanupLimit()
-	_, err := s.client.members.call(ctx, r, 3*limit, limit)
+	_, err := s.client.members.call(ctx, r, longer(3*limit, patience), limit)
 	status := asError(err).Status
 	isGone := status == 404 || status == 409
 	switch {

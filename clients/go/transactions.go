@@ -64,7 +64,7 @@ func OpGet(key string) Operation {
 	return Operation{"get", key, encodeObject(object{"key": key}), false}
 }
 
-// OpPut stores a value. It accepts the options ContentType and Ephemeral.
+// OpPut stores a value. It accepts the options ContentType, Ephemeral and ExpireAfter.
 func OpPut(key string, value []byte, options ...WriteOption) Operation {
 	w := newWriteConfig(options)
 	fields := object{"key": key}
@@ -74,7 +74,10 @@ func OpPut(key string, value []byte, options ...WriteOption) Operation {
 	if w.session != nil {
 		fields["session"] = w.session.id
 	}
-	return Operation{"put", key, withValue(fields, value), w != writeConfig{contentType: w.contentType, session: w.session}}
+	if w.ttl != "" {
+		fields["ttl"] = w.ttl
+	}
+	return Operation{"put", key, withValue(fields, value), w != writeConfig{contentType: w.contentType, session: w.session, ttl: w.ttl}}
 }
 
 // OpDelete removes a key. It accepts the option Recursive.

@@ -23,6 +23,11 @@ export class Gavel {
     lock<T>(names: string | readonly string[], options: LockOptions, block: Block<T>): Promise<T>;
     /** Acquires a lock without a block. The caller must call release(), and stop its work when `signal` aborts. */
     acquire(names: string | readonly string[], options?: LockOptions): Promise<Lock>;
+    /**
+     * Runs the block as lock() does, unless its label has already run on any host. Resolves to whether it ran.
+     * The cluster records a return as a success, an error as a failure, and a lost lock as an interruption.
+     */
+    runOnce(name: string, options: RunOptions, block: Job): Promise<boolean>;
     /** Lists the holders and waiters of a lock. */
     inspectLock(name: string, options?: Cancellable): Promise<LockInfo>;
     /**
@@ -119,6 +124,14 @@ export interface Leadership extends Lock {
     proclaim(value: unknown, options?: Cancellable): Promise<number>;
 }
 
+/** The lock of a job's run. */
+export interface Run extends Lock {
+    /** The label of the run. */
+    readonly label: string;
+    /** The number of the run among those of its label, from 1. */
+    readonly attempt: number;
+}
+
 /** A session owns locks and ephemeral keys. The client keeps it alive until it is closed. */
 export interface Session {
     /** The ID that the cluster assigned. */
@@ -206,6 +219,8 @@ export interface Entry {
     readonly revision: number;
     /** The number of puts since the key was created. */
     readonly version: number;
+    /** The TTL that the last put set, if any. */
+    readonly ttl?: number;
     /** Decodes the value as UTF-8, and throws if it is invalid. */
     text(): string;
     /** Parses the value as JSON. */
@@ -218,6 +233,8 @@ export interface Change {
     key: string;
     /** This is null if the key was deleted. */
     entry: Entry | null;
+    /** This is true if the key was deleted because its TTL ended. */
+    expired?: boolean;
 }
 
 /** Discard cached keys: a snapshot follows. */
@@ -303,7 +320,7 @@ export type Condition =
 
 /** An operation of a transaction. */
 export type Operation =
-    | {put: {key: string, value: unknown, content_type?: string, session?: string}}
+    | {put: {key: string, value: unknown, content_type?: string, session?: string, ttl?: number}}
     | {delete: {key: string, recursive?: boolean}}
     | {get: {key: string}};
 
@@ -368,6 +385,9 @@ export interface Tag {
 
 /** The work that runs while a lock is held. */
 export type Block<T> = (lock: Lock) => T | PromiseLike<T>;
+
+/** The work that runs once for a label. */
+export type Job = (run: Run) => unknown;
 
 /** The work that runs while the program is the leader. */
 export type Term<T> = (leadership: Leadership) => T | PromiseLike<T>;
@@ -470,6 +490,20 @@ export interface LockOptions extends LeadOptions {
     session?: Session;
 }
 
+/** The options of runOnce(). It requires `label` or `every`. An explicit undefined for one of them is a TypeError. */
+export interface RunOptions extends LeadOptions {
+    /** Names the run, such as a date or a version. */
+    label?: string;
+    /** The job's period, a multiple of 1,000. Without `label`, the label is the period's start by the cluster's clock. */
+    every?: number;
+    /** Shifts the periods, which are multiples of `every` since 1970 in UTC. */
+    offset?: number;
+    /** How many runs the label may have until one succeeds. The default is 1. */
+    attempts?: number;
+    /** Uses an existing session instead of a new one. */
+    session?: Session;
+}
+
 /** The options of register(). */
 export interface RegisterOptions extends Cancellable {
     /** Sets how long the key outlives the last keep-alive. The default is that of a session. */
@@ -497,6 +531,8 @@ export interface PutOptions extends WriteOptions {
     ifRevision?: number;
     /** The key is deleted when this session expires or is closed. */
     session?: Session;
+    /** The key is deleted after this time. A put without it makes the key permanent. */
+    ttl?: number;
     /** The default depends on the value: bytes, text or JSON. */
     contentType?: string;
 }

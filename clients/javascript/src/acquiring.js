@@ -4,11 +4,13 @@ import {GavelError, LockTimeout, Unavailable, codeOf} from './errors.js';
 import {Lock} from './lock.js';
 import {ATTEMPT, PATIENCE, Request, duration, inPath, withJson} from './members.js';
 import {inspectLock} from './reading.js';
-import {Session, openByAcquire, openSession} from './session.js';
+import {NOT_STARTED, Session, openByAcquire, openSession} from './session.js';
 import {after, pause, unlessAborted} from './waiting.js';
 
 /** @import {LockOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
+/** @import {Grant} from './session.js' */
+/** @typedef {{once?: string, every?: string, offset?: string, attempts: number}} RunTerms */
 
 // Even a timeout of 0 must leave time for a response.
 const LEAST_PATIENCE = 2000;
@@ -25,6 +27,9 @@ export class Acquire {
     #context;
     #names;
     #options;
+    #run;
+    #job;
+    #token = 0;  // This is the token of the latest grant.
     #end;
     #interrupt = new AbortController();
     /** @type {GavelError | undefined} This is the error of the latest request. */
@@ -38,12 +43,17 @@ export class Acquire {
     /** @type {string | undefined} An enclosing block holds this lock, so the acquire must not wait. */
     #nested;
 
-    /** @param {Context} context @param {string | readonly string[]} names @param {LockOptions} options */
-    constructor(context, names, options) {
+    /**
+     * @param {Context} context @param {string | readonly string[]} names @param {LockOptions} options
+     * @param {RunTerms} [run] These fields of the request make its grant a run.
+     */
+    constructor(context, names, options, run) {
         this.#context = context;
         this.#names = typeof names === 'string' ? [names] : [...names];
         this.#names.forEach(inPath);
         this.#options = options;
+        this.#run = run;
+        this.#job = run && this.#names[0];
         this.#end = performance.now() + (options.timeout ?? Infinity);
     }
 
@@ -103,10 +113,10 @@ export class Acquire {
     // Sends an acquire that opens its own session. Returns undefined if the acquire must continue with a separate
     // session.
     async #inOneRequest() {
-        let grant;
+        let opened;
         try {
-            grant = await openByAcquire(this.#context, this.#options, this.#patience(this.#firstPatience()),
-                                        this.#mayQueueAtOnce(), (terms) => this.#request(terms, '0s'));
+            opened = await openByAcquire(this.#context, this.#options, this.#patience(this.#firstPatience()),
+                                         this.#mayQueueAtOnce(), (terms) => this.#request(terms, '0s'), this.#job);
         } catch (refusal) {
             this.#options.signal?.throwIfAborted();
             if (!(refusal instanceof GavelError)) throw refusal;
@@ -116,8 +126,8 @@ export class Acquire {
             if (this.#isHeld() && this.#left() <= 0) throw await this.#failure();
             return undefined;
         }
-        const {session, token} = grant;
-        if (token !== undefined) return this.#inOwnSession(session, () => this.#take(session, token));
+        const {session, grant} = opened;
+        if (grant) return this.#inOwnSession(session, () => this.#take(session, grant));
         this.#refusal = new GavelError('lock-held', 'the lock is held');
         this.#wasQueuedAtOnce = true;
         return this.#inOwnSession(session, () => this.#acquireIn(session));
@@ -129,11 +139,12 @@ export class Acquire {
      */
     async #inOwnSession(session, get) {
         let lock;
+        this.#token = 0;
         try {
             session.claim(this.#names, () => this.#interrupt.abort());
             lock = await get();
         } finally {
-            if (!lock) await session.close();
+            if (!lock) await session.abandon(this.#job, this.#token);
         }
         if (!lock && this.#left() <= 0) throw await this.#failure();
         return lock;
@@ -144,11 +155,12 @@ export class Acquire {
         if (!(session instanceof Session)) throw new TypeError('session must be an object returned by session()');
         if (session.isOfOneLock) throw new TypeError('this session belongs to a single lock: use session()');
         session.claim(this.#names, () => this.#interrupt.abort());
+        if (this.#run) session.hasRuns = true;
         let lock;
         try {
             lock = await this.#acquireIn(session);
         } catch (error) {
-            await this.#withdraw(session);
+            if (codeOf(error) !== 'already-run') await this.#withdraw(session);
             throw error;
         } finally {
             if (!lock) session.forget(this.#names);
@@ -167,13 +179,13 @@ export class Acquire {
         while (!session.isOver) {
             const keepsLimit = this.#isAtLimit() && this.#left() < REJECTION_TIME;
             try {
-                const token = await this.#sendAcquire(session, queues && !this.#nested);
+                const grant = await this.#sendAcquire(session, queues && !this.#nested);
                 this.#refusal = undefined;
-                if (this.#names.some((name) => session.wasReleased(name, token))) {
-                    await session.release(this.#names, token);  // An earlier release may still arrive.
+                if (this.#isLeftOver(session, grant)) {
+                    await this.#giveBack(session, grant);
                     if (this.#left() > -LEAST_PATIENCE) continue;
                 } else {
-                    const lock = await this.#take(session, token);
+                    const lock = await this.#take(session, grant);
                     if (lock) return lock;
                 }
             } catch (refusal) {
@@ -203,14 +215,30 @@ export class Acquire {
     }
 
     /**
-     * Waits until the lease is fresh enough. Returns undefined if the session is gone or the time has run out.
-     * @param {Session} session @param {number} token
+     * A shared session may still have a hold whose release is on its way, or that an abandoned acquire with another
+     * label has got.
+     * @param {Session} session @param {Grant} grant
      */
-    async #take(session, token) {
+    #isLeftOver(session, {token, label}) {
+        return !this.#run !== !label || (this.#run?.once ?? label) !== label
+            || this.#names.some((name) => session.wasReleased(name, token));
+    }
+
+    /** @param {Session} session @param {Grant} grant */
+    #giveBack(session, {token, label}) {
+        return session.release(this.#names, token, label && !session.wasReleased(this.#names[0], token) ? NOT_STARTED : '');
+    }
+
+    /**
+     * Waits until the lease is fresh enough. Returns undefined if the session is gone or the time has run out.
+     * @param {Session} session @param {Grant} grant
+     */
+    async #take(session, grant) {
+        this.#token = grant.token;
         const {signal} = this.#options, end = Math.max(this.#end, performance.now() + LEAST_PATIENCE);
         while (!session.isFresh() && !session.isOver && performance.now() < end) await pause(50, signal);
         signal?.throwIfAborted();
-        return session.isFresh() ? new Lock(this.#context, session, this.#names, token, this.#options) : undefined;
+        return session.isFresh() ? new Lock(this.#context, session, this.#names, grant, this.#options) : undefined;
     }
 
     #isHeld() {
@@ -231,9 +259,8 @@ export class Acquire {
     }
 
     /**
-     * Resolves to the fencing token. A queued request asks for a long wait, because a wait that times out at the server
-     * loses its place in the queue.
-     * @param {Session} session @param {boolean} queues @returns {Promise<number>}
+     * A queued request asks for a long wait, because a wait that times out at the server loses its place in the queue.
+     * @param {Session} session @param {boolean} queues @returns {Promise<Grant>}
      */
     async #sendAcquire(session, queues) {
         const {members} = this.#context, {signal} = this.#options;
@@ -242,7 +269,7 @@ export class Acquire {
             this.#try = request;
             const patience = this.#left() > 0 ? this.#patience(PATIENCE) : session.tidying().patience;
             const limit = Math.min(ATTEMPT, patience / members.count);
-            return (await members.call(request, {patience, limit, signal})).json().token;
+            return (await members.call(request, {patience, limit, signal})).json();
         }
         // Silence is normal in a queue, so a frozen member would go unnoticed. The keep-alives know one that responds.
         if (this.#wasQueued()) {
@@ -256,7 +283,7 @@ export class Acquire {
         // Timers count whole milliseconds, and this one must not be early.
         const timer = after(this.#left() + 2, () => interrupt.abort());
         try {
-            return (await members.attempt(request, members.longestWait(), signal, interrupt.signal)).json().token;
+            return (await members.attempt(request, members.longestWait(), signal, interrupt.signal)).json();
         } finally {
             clearTimeout(timer);
         }
@@ -266,9 +293,10 @@ export class Acquire {
      * The request opens its own session if it is given only a name and a TTL.
      * @param {Session | {name: string, ttl: string}} session @param {string} wait
      */
-    #request(session, wait) {
+    #request(session, wait, isWithdrawal = false) {
         const {shared, limit, lockDelay, metadata = {}} = this.#options;
-        const wish = {mode: shared ? 'shared' : undefined, limit};
+        // Other hosts would skip a label while a withdrawal holds its run.
+        const wish = {mode: shared ? 'shared' : undefined, limit, ...(!isWithdrawal && this.#run)};
         const body = session instanceof Session ? {session: session.id, metadata}
             : {session_name: session.name, lock_delay: lockDelay ? duration(lockDelay) : undefined, metadata};
         const leaveAfter = wait !== '0s' && session instanceof Session && this.#leaveAfter(session);
@@ -301,8 +329,8 @@ export class Acquire {
      */
     async #withdraw(session) {
         try {
-            const answer = await this.#context.members.call(this.#request(session, '0s'), session.tidying());
-            await session.release(this.#names, answer.json().token);
+            const answer = await this.#context.members.call(this.#request(session, '0s', true), session.tidying());
+            await this.#giveBack(session, answer.json());
         } catch (error) {
             if (!(error instanceof GavelError)) throw error;
         }

@@ -221,7 +221,7 @@ export class Cache {
         this.#waiters.forEach((wake) => wake());
         if (changes.length === 0) return;
         this.#file?.saveSoon(this.#contents);
-        const call = this.#onChange?.(changes.map(({key, entry}) => ({key, entry: entry && copyOf(entry)})), revision);
+        const call = this.#onChange?.(changes.map((each) => ({...each, entry: each.entry && copyOf(each.entry)})), revision);
         if (call) this.#backlog.add(call);
         void call?.then(() => this.#backlog.delete(call));
     }

@@ -4,12 +4,13 @@ import {Acquire} from './acquiring.js';
 import {batching} from './batching.js';
 import {Config} from './config.js';
 import {isToken, parseFingerprint} from './endpoints.js';
-import {Members, PATIENCE} from './members.js';
-import {generatorError, validateCallback, validateOptions} from './options.js';
+import {GavelError} from './errors.js';
+import {Members, PATIENCE, duration} from './members.js';
+import {generatorError, validateCallback, validateOptions, validateRestrictions} from './options.js';
 import {inspectLock} from './reading.js';
 import {Registration} from './registration.js';
 import {Sequencer} from './sequencer.js';
-import {openSession} from './session.js';
+import {FAILED, SUCCEEDED, openSession} from './session.js';
 import {SharedFeed} from './shared_feed.js';
 import {SignIn} from './sign_in.js';
 import {kindOf} from './values.js';
@@ -17,6 +18,7 @@ import {withEither} from './waiting.js';
 import {observe} from './watching.js';
 
 /** @import * as Api from '../index.js' */
+/** @import {RunTerms} from './acquiring.js' */
 /** @import {Stamp} from './lease.js' */
 /** @import {Lock} from './lock.js' */
 /** @import {Platform} from './platform.js' */
@@ -38,6 +40,7 @@ import {observe} from './watching.js';
 const OF_SESSIONS = ['signal', 'ttl', 'lockDelay'];
 const OF_LEADERS = [...OF_SESSIONS, 'timeout', 'metadata', 'holdAtMost', 'onLost'];
 const OF_LOCKS = [...OF_LEADERS, 'shared', 'limit', 'session'];
+const OF_RUNS = [...OF_LEADERS, 'session', 'label', 'every', 'offset', 'attempts'];
 
 let clients = 0, runningBlocks = 0;
 
@@ -88,6 +91,25 @@ export class Client extends Config {
     async acquire(names, options = {}) {
         validateOptions(options, OF_LOCKS);
         return this.#acquire(names, options);
+    }
+
+    /** @param {string} name @param {Api.RunOptions} options @param {Api.Job} block */
+    async runOnce(name, options, block) {
+        validateCallback('the block of runOnce()', block);
+        validateOptions(options, OF_RUNS);
+        validateRestrictions(options, ['label', 'every']);
+        const {label, every, offset, attempts = 1} = options;
+        if (typeof name !== 'string') throw new TypeError('a job must have a single lock');
+        if ((label ?? every ?? '') === '') throw new TypeError('runOnce() requires a label that is not empty, or every');
+        const run = {once: label, attempts, ...(every !== undefined && {every: duration(every)}), ...(offset && {offset: duration(offset)})};
+        const lock = await this.#acquire(name, this.#ofBlock(options), run).catch((error) => {
+            if (error instanceof GavelError && error.code === 'already-run') return undefined;
+            // A member before 0.4.0 sends no fingerprint, and does not know the fields of a run.
+            if (error?.code !== 'malformed-body' || this.#context.members.settings.fingerprint) throw error;
+            throw new GavelError('needs-level', `runs require a cluster of Gavel 0.4.0 (${error.detail})`, error.status, error.problem);
+        });
+        if (lock) await this.#holding(lock, /** @type {Api.Block<unknown>} */ (block));
+        return Boolean(lock);
     }
 
     /**
@@ -154,15 +176,15 @@ export class Client extends Config {
         this.#context.members.close();
     }
 
-    /** @param {string | readonly string[]} names @param {Api.LockOptions} options */
-    #acquire(names, options) {
+    /** @param {string | readonly string[]} names @param {Api.LockOptions} options @param {RunTerms} [run] */
+    #acquire(names, options, run) {
         const {session, ttl, lockDelay, holdAtMost, timeout = 0} = options;
         if (timeout < 0) throw new TypeError('timeout must not be negative: pass 0 to try once, or omit it for no limit');
         if (session && (ttl ?? lockDelay ?? holdAtMost) !== undefined) {
             throw new TypeError('ttl, lockDelay and holdAtMost cannot be used with an existing session');
         }
         this.#validateOnLost(options);
-        return new Acquire(this.#context, names, options).run();
+        return new Acquire(this.#context, names, options, run).run();
     }
 
     /** @param {{onLost?: unknown}} options */
@@ -188,12 +210,14 @@ export class Client extends Config {
         const staying = setInterval(() => {}, 2 ** 30);
         runningBlocks++;
         lock.hasBlock = true;
+        lock.result &&= FAILED;
         let result;
         try {
             const outer = enclosing.getStore()?.filter((each) => !each.isReleased()) ?? [];
             const returned = enclosing.run([...outer, lock], () => block(lock));
             if (kindOf(returned).endsWith('Generator')) throw generatorError('a block');
             result = await returned;
+            lock.result &&= SUCCEEDED;
         } catch (error) {
             lock.loss.abortWork(error);
             await lock.release();

@@ -8,7 +8,7 @@ import {Lock} from './lock.js';
 import {ATTEMPT, PATIENCE, Request, inPath, withJson} from './members.js';
 import {pointText, prefixIn, validateOptions, validateRestrictions} from './options.js';
 import {history, pages, read} from './reading.js';
-import {encoded, entryOf, inHeader, sent} from './values.js';
+import {encoded, entryOf, inHeader, sent, ttlText} from './values.js';
 import {onAbort} from './waiting.js';
 import {watch} from './watching.js';
 
@@ -42,14 +42,15 @@ export class Config {
 
     /** @param {string} key @param {unknown} value @param {Api.PutOptions} options @returns {Promise<number>} */
     async put(key, value, options = {}) {
-        validateOptions(options, [...OF_WRITES, 'ifRevision', 'session', 'contentType']);
+        validateOptions(options, [...OF_WRITES, 'ifRevision', 'session', 'ttl', 'contentType']);
         validateRestrictions(options, ['ifRevision', 'session']);
         if (/[^ -~]/.test(options.contentType ?? '')) throw new TypeError('contentType must be a single line of ASCII');
         const [body, ownType] = encoded(value);
         // Without its session, the key of an election would outlive the leader.
         const {guard} = options, isOfElection = guard instanceof Lock && guard.election === key;
         const session = options.session ?? (isOfElection ? guard.session : undefined);
-        const target = `/v1/config/${inPath(key)}${session ? `?session=${session.id}` : ''}`;
+        const ttl = ttlText(options.ttl), query = [session && `session=${session.id}`, ttl && `ttl=${ttl}`].filter(Boolean).join('&');
+        const target = `/v1/config/${inPath(key)}${query && `?${query}`}`;
         const type = {'Content-Type': options.contentType ?? ownType, 'Keep-Type': String(!options.contentType)};
         const put = async (/** @type {Api.PutOptions} */ given) =>
             (await this.#write(new Request('PUT', target, body, {...type}), given)).revision;

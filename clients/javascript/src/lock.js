@@ -5,10 +5,11 @@ import {LockLost} from './errors.js';
 import {LOST, REVOKED} from './lease.js';
 import {LossMonitor} from './loss.js';
 import {Request, inPath} from './members.js';
+import {NOT_STARTED} from './session.js';
 
 /** @import {LockOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
-/** @import {Session} from './session.js' */
+/** @import {Grant, Session} from './session.js' */
 
 export class Lock {
     /** @type {string | undefined} This is the key of the election that the lock decides. */
@@ -21,12 +22,15 @@ export class Lock {
     #releasing;
 
     /**
-     * @param {Context} context @param {Session} session @param {readonly string[]} names @param {number} token
+     * @param {Context} context @param {Session} session @param {readonly string[]} names @param {Grant} grant
      * @param {LockOptions} options
      */
-    constructor(context, session, names, token, options) {
+    constructor(context, session, names, {token, label, attempt}, options) {
         this.names = names;
         this.token = token;
+        this.label = label;
+        this.attempt = attempt;
+        this.result = label ? NOT_STARTED : '';  // The release reports this.
         this.session = session;
         this.#context = context;
         this.#hasOwnSession = !options.session;
@@ -101,13 +105,14 @@ export class Lock {
         const {session, names} = this;
         if (session.mayBeBehind()) await session.catchUp();
         this.loss.judge();
+        const result = this.loss.signal.aborted && this.result !== NOT_STARTED ? '' : this.result;
         this.loss.end();
         this.hasBlock = false;
         session.order({do: 'forget', name: names[0]});
         session.settle();
         // Closing a session reports only whether it still held any lock.
-        const isAlone = this.#hasOwnSession && names.length === 1;
-        const wasHeld = await (isAlone ? session.close() : session.release(names, this.token));
+        const isAlone = this.#hasOwnSession && names.length === 1 && !result;
+        const wasHeld = await (isAlone ? session.close() : session.release(names, this.token, result));
         if (this.#hasOwnSession || session.isCloseDeferred) await session.close();
         session.forget(names);
         if (!wasHeld) this.loss.record(REVOKED);

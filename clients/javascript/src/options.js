@@ -2,7 +2,7 @@
 
 import {kindOf} from './values.js';
 
-const TIMES = ['ttl', 'lockDelay', 'timeout', 'holdAtMost'];
+const TIMES = ['ttl', 'lockDelay', 'timeout', 'holdAtMost', 'every', 'offset'];
 const LABELS = ['author', 'reason', 'name', 'sessionName'];
 const CALLBACKS = ['onChange', 'onState', 'onContact'];
 const FLAGS = ['discover', 'recursive', 'shared', 'prune', 'dryRun', 'replace'];

@@ -21,6 +21,10 @@ const CATCHING_UP = 100;
 const QUEUE_FOR = 250;
 // The keeper follows the session itself like a hold. No lock has this name, and no revision reaches this token.
 const OWN_HOLD = {names: [''], token: Infinity};
+// A release reports one of these results for a run. Without one, the run counts as interrupted.
+export const SUCCEEDED = '&exit_code=0', FAILED = '&exit_code=1', NOT_STARTED = '&started=false';
+
+/** @typedef {{token: number, label?: string, attempt?: number}} Grant */
 
 /**
  * @param {Context} context @param {NamedSessionOptions} options @param {boolean} isOfOneLock
@@ -41,12 +45,12 @@ export async function openSession(context, options, isOfOneLock, patience) {
 }
 
 /**
- * Sends an acquire that opens its own session. There is no token if the session is still in the queue.
+ * Sends an acquire that opens its own session. There is no grant if the session is still in the queue.
  * @param {Context} context @param {SessionOptions} options @param {number} patience
  * @param {boolean} queues @param {(terms: {name: string, ttl: string}) => Request} acquire
- * @returns {Promise<{session: Session, token?: number}>}
+ * @param {string | undefined} job @returns {Promise<{session: Session, grant?: Grant}>}
  */
-export async function openByAcquire(context, options, patience, queues, acquire) {
+export async function openByAcquire(context, options, patience, queues, acquire, job) {
     const {name, ttl, limits, start} = await prepare(context, options, true, patience);
     const request = acquire({name, ttl}), queueFor = Math.min(QUEUE_FOR, limits.limit / 4);
     if (queues) request.headers['Queue-For'] = duration(queueFor);
@@ -54,8 +58,8 @@ export async function openByAcquire(context, options, patience, queues, acquire)
         if (answer.status === 202) request.took = Math.max(request.took - queueFor, 0);
         return start(answer.json().session, request);
     };
-    const answer = await context.sequencer.write(request, limits, (late) => sessionOf(late).close());
-    return {session: sessionOf(answer), token: answer.json().token};
+    const answer = await context.sequencer.write(request, limits, (late) => sessionOf(late).abandon(job));
+    return {session: sessionOf(answer), grant: answer.status === 202 ? undefined : answer.json()};
 }
 
 /**
@@ -81,6 +85,7 @@ async function prepare(context, {ttl, signal, name, onLost}, isOfOneLock, patien
 export class Session {
     isOver = false;
     isCloseDeferred = false;  // The release after the last block closes the session.
+    hasRuns = false;  // An acquire in this shared session has asked for a run.
     // This is the session's own monitor, or that of its only lock. It is set before the program gets the session.
     loss = /** @type {LossMonitor} */ (/** @type {unknown} */ (undefined));
     /** @type {LossMonitor | undefined} */
@@ -159,6 +164,15 @@ export class Session {
         return this.#closing ?? Promise.resolve(true);
     }
 
+    /**
+     * Closes the session of a failed acquire. That alone would use up an attempt of a granted run.
+     * @param {string | undefined} job
+     */
+    async abandon(job, token = 0) {
+        if (job) await this.release([job], token, NOT_STARTED);
+        await this.close();
+    }
+
     // The lease may only seem old, because the worker's events have not been processed yet.
     mayBeBehind() {
         return !SHARES_MEMORY && !this.isOver && this.lease.age() >= LOST;
@@ -203,14 +217,16 @@ export class Session {
     }
 
     /**
-     * Resolves to false if a lock was not held. The token keeps a delayed request from releasing the next hold.
+     * Resolves to false if a lock was not held. The token keeps a delayed request from releasing the next hold,
+     * so it may be 0 only before the session is closed.
      * @param {readonly string[]} names @param {number} token
      */
-    async release(names, token) {
+    async release(names, token, result = '') {
         const outcomes = await Promise.all(names.map(async (name) => {
             if (!this.wasReleased(name, token)) this.#released.set(name, token);
-            const target = `/v1/locks/${inPath(name)}?session=${this.id}&token=${token}`;
-            const wasHeld = await this.#cleanUp(new Request('DELETE', target));
+            const target = `/v1/locks/${inPath(name)}?session=${this.id}${token ? `&token=${token}` : ''}${result}`;
+            // Expiry would release the lock, but lose the result of a run.
+            const wasHeld = await this.#cleanUp(new Request('DELETE', target), result && token ? this.ttl : 0);
             // An acquire in progress may still receive this token.
             if (wasHeld !== undefined && this.#released.get(name) === token && !this.#wanted.has(name)) {
                 this.#released.delete(name);
@@ -230,9 +246,10 @@ export class Session {
      * Resolves to undefined if no member responded, and to false if the first attempt found nothing to release.
      * @param {Request} request
      */
-    async #cleanUp(request) {
+    async #cleanUp(request, leastPatience = 0) {
+        const {patience, limit} = this.tidying();
         try {
-            await this.#context.members.call(request, this.tidying());
+            await this.#context.members.call(request, {patience: Math.max(patience, leastPatience), limit});
             return true;
         } catch (error) {
             if (error instanceof GavelError && [404, 409].includes(error.status)) return request.attempts > 1;
@@ -270,7 +287,7 @@ export class Session {
             retry();
         } else if (!this.#locks.has(name) && !this.isOfOneLock) {
             // An abandoned request may still have been executed.
-            void this.release([name], token);
+            void this.release([name], token, this.hasRuns && !this.wasReleased(name, token) ? NOT_STARTED : '');
         }
     }
 

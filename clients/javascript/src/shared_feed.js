@@ -369,6 +369,7 @@ class Index {
 }
 
 /** @param {Change} change @returns {Change} */
-function ownCopyOf({key, entry}) {
-    return {key, entry: entry && new Entry(key, entry.value.slice(), entry.contentType, entry.revision, entry.version)};
+function ownCopyOf(change) {
+    const {key, entry} = change;
+    return {...change, entry: entry && new Entry(key, entry.value.slice(), entry.contentType, entry.revision, entry.version, entry.ttl)};
 }

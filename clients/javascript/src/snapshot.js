@@ -6,10 +6,10 @@ import {Entry, compareNames} from './values.js';
 
 /**
  * Bytes cannot be frozen, so an entry leaves the cache only as a copy.
- * @param {Entry} entry
+ * @param {import('../index.js').Entry} entry
  */
-export function copyOf({key, value, contentType, revision, version}) {
-    return Object.freeze(new Entry(key, new Uint8Array(value), contentType, revision, version));
+export function copyOf({key, value, contentType, revision, version, ttl}) {
+    return Object.freeze(new Entry(key, new Uint8Array(value), contentType, revision, version, ttl));
 }
 
 export class Snapshot {

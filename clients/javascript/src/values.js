@@ -1,6 +1,6 @@
 // This module encodes and decodes values without changing their bytes.
 
-/** @import {Change} from '../index.js' */
+/** @import {Change, Entry as ApiEntry} from '../index.js' */
 /** @import {MemberResponse} from './members.js' */
 
 const decoder = new TextDecoder();
@@ -8,14 +8,15 @@ const decoder = new TextDecoder();
 export class Entry {
     /**
      * @param {string} key @param {Uint8Array} value @param {string} contentType @param {number} revision
-     * @param {number} version
+     * @param {number} version @param {number} [ttl]
      */
-    constructor(key, value, contentType, revision, version) {
+    constructor(key, value, contentType, revision, version, ttl) {
         this.key = key;
         this.value = value;
         this.contentType = contentType;
         this.revision = revision;
         this.version = version;
+        if (ttl) this.ttl = ttl;
     }
 
     text() {
@@ -40,6 +41,7 @@ export class LazyEntry {
         this.contentType = item.content_type;
         this.revision = item.revision;
         this.version = item.version;
+        this.ttl = millisecondsIn(item.ttl);
     }
 
     get value() {
@@ -51,20 +53,26 @@ export class LazyEntry {
     }
 }
 
+/** The cluster writes a duration of a second or more as, for example, `1.5s`. @param {string} [text] */
+function millisecondsIn(text) {
+    return text ? Math.round(parseFloat(text) * 1000) : undefined;
+}
+
 /** Decodes an item of a list, a watch or a transaction. @param {any} item */
 export function entryOf(item) {
-    return new Entry(item.key, fromBase64(item.value), item.content_type, item.revision, item.version);
+    return new Entry(item.key, fromBase64(item.value), item.content_type, item.revision, item.version, millisecondsIn(item.ttl));
 }
 
 /** Decodes an event of a watch. @param {any} event @returns {Change} */
 export function changeOf(event) {
-    return {key: event.key, entry: event.event === 'put' ? entryOf(event) : null};
+    return {key: event.key, entry: event.event === 'put' ? entryOf(event) : null, ...(event.expired && {expired: true})};
 }
 
 /** Decodes the response to a read of one key. @param {string} key @param {MemberResponse} response */
 export function entryIn(key, response) {
     const {body, header} = response;
-    return new Entry(key, body, header('content-type'), revisionIn(response), Number(header('gavel-version')));
+    return new Entry(key, body, header('content-type'), revisionIn(response), Number(header('gavel-version')),
+                     millisecondsIn(header('gavel-ttl')));
 }
 
 /** Returns the revision of the key that was read. @param {MemberResponse} response */
@@ -110,7 +118,7 @@ function oneCharacterEach(bytes) {
 
 /**
  * Revisions can repeat in a restored cluster, so the values are compared, too.
- * @param {Entry | null | undefined} one @param {Entry | null | undefined} other
+ * @param {ApiEntry | null | undefined} one @param {ApiEntry | null | undefined} other
  */
 export function isSameEntry(one, other) {
     if (!one || !other) return !one && !other;
@@ -167,12 +175,19 @@ export function encoded(value, copies = true) {
     return [new TextEncoder().encode(json), 'application/json'];
 }
 
+/** @param {unknown} ttl */
+export function ttlText(ttl) {
+    if (ttl === undefined) return undefined;
+    if (typeof ttl !== 'number') throw new TypeError('ttl must be a number of milliseconds');
+    return `${Math.round(ttl)}ms`;
+}
+
 /**
  * Encodes a condition or an operation for the HTTP API.
  * @param {Record<string, any>} part @returns {object}
  */
 export function sent(part) {
-    if ('put' in part) return {...part, put: sent(part.put)};
+    if ('put' in part) return {...part, put: {...sent(part.put), ttl: ttlText(part.put.ttl)}};
     if (!('value' in part)) return part;
     if ('encoding' in part) throw new TypeError('the encoding field is not supported: pass the value as bytes');
     const [body, contentType] = encoded(part.value, false);

@@ -11,7 +11,7 @@ from .clock import duration
 from .context import Context
 from .errors import GavelError, LockTimeout, Unavailable
 from .hold import Hold, LockOptions
-from .lease import TTL, Lease, open_by_acquire, open_lease
+from .lease import NOT_STARTED, TTL, Grant, Lease, open_by_acquire, open_lease
 from .members import PATIENCE, as_final, is_timeout
 from .request import ATTEMPT, Request, with_json
 from .scheduling import Stop
@@ -41,6 +41,7 @@ class Acquire:
         self._context, self._members, self._options, self._stop = context, context.members, options, stop
         self._ttl = TTL if options.ttl is None else options.ttl
         self._names = [names] if isinstance(names, str) else list(names)
+        self._job = self._names[0] if options.run else None
         self._nested = [name for hold in enclosing for name in self._names if name in hold.names
                         and hold.lease.context.directory.is_same_cluster(context.directory)]
         self._end = time.monotonic() + (math.inf if options.timeout is None else options.timeout)
@@ -48,6 +49,7 @@ class Acquire:
         self._first_patience = PATIENCE if options.timeout is None else math.inf
         self._refusal: GavelError | None = None  # This is the error of the latest request.
         self._try: Request | None = None  # This is the latest request that does not wait.
+        self._token = 0  # This is the token of the latest grant.
 
     async def run(self) -> Hold:
         if self._nested and not (self._options.shared or self._options.limit):
@@ -82,16 +84,16 @@ class Acquire:
         """Sends an acquire that opens its own session, and queues if there is a waiter. Returns None if the
         acquire must continue with a separate session."""
         try:
-            session, token = await open_by_acquire(self._context, self._request(None, '0s'), self._ttl,
+            session, grant = await open_by_acquire(self._context, self._request(None, '0s'), self._ttl,
                                                    self._patience(self._first_patience), self._stop,
-                                                   queues=waiter is not None)
+                                                   queues=waiter is not None, job=self._job)
         except GavelError as refusal:
             self._refusal = refusal
             if refusal.code not in ('lock-held', 'stale-token'):
                 raise
         else:
-            if token is not None:
-                return await self._in_own_session(session, functools.partial(self._take, token=token))
+            if grant:
+                return await self._in_own_session(session, functools.partial(self._take, grant=grant))
             assert waiter
             self._refusal, self._first_patience = GavelError('lock-held', 'the lock is held'), math.inf
             return await self._in_own_session(session, functools.partial(self._acquire_as, waiter))
@@ -103,14 +105,14 @@ class Acquire:
     async def _in_own_session(self, session: Lease,
                               get: Callable[[Lease], Awaitable[Hold | None]]) -> Hold | None:
         """Closes the session unless it gets the lock. Returns None if there is time for another session."""
+        lock, self._token = None, 0
         try:
             with session.claiming(self._names, self._stop):
                 if lock := await get(session):
                     return lock
-        except BaseException:
-            await session.close()
-            raise
-        await session.close()
+        finally:
+            if not lock:
+                await session.abandon(self._job, self._token)
         if self._left() <= 0:
             raise await self._failure()
         return None
@@ -118,12 +120,14 @@ class Acquire:
     async def _in_shared_session(self, session: Lease) -> Hold:
         if session.is_inherited():
             raise GavelError('session-not-found', 'a forked child cannot use the session of its parent')
+        session.has_runs |= bool(self._job)
         with session.claiming(self._names, self._stop):
             try:
                 if lock := await self._acquire_in(session):
                     return lock
-            except BaseException:
-                await self._withdraw(session)
+            except BaseException as error:
+                if not (isinstance(error, GavelError) and error.code == 'already-run'):
+                    await self._withdraw(session)
                 raise
             raise GavelError('session-not-found', f'session {session.id} has expired or was closed')
 
@@ -137,7 +141,7 @@ class Acquire:
         while not session.is_over:
             began, keeps_limit = time.monotonic(), self._is_at_limit() and self._left() < REJECTION_TIME
             try:
-                token = await self._send_acquire(waiter, session, queues and not self._nested)
+                grant = await self._send_acquire(waiter, session, queues and not self._nested)
             except GavelError as refusal:
                 if refusal.status or not keeps_limit:
                     self._refusal = refusal
@@ -151,11 +155,11 @@ class Acquire:
                     pause = min(2 * pause, 1)
             else:
                 self._refusal = None
-                if any(session.was_released(name, token) for name in self._names):
-                    await session.release(self._names, token)  # An earlier release may still arrive.
+                if self._is_left_over(session, grant):
+                    await self._give_back(session, grant)
                     if self._left() > -LEAST_PATIENCE:
                         continue
-                elif lock := await self._take(session, token):
+                elif lock := await self._take(session, grant):
                     return lock
             if self._left() > 0:
                 if not queues and self._may_have_pending_try() and not self._options.session:
@@ -193,13 +197,25 @@ class Acquire:
         """A stalled member may still execute an earlier try, which removes the session from the queue."""
         return self._try is not None and self._try.attempts > 1
 
-    async def _take(self, session: Lease, token: int) -> Hold | None:
-        return await session.adopt(lambda: Hold(session, self._names, token, self._options),
+    def _is_left_over(self, session: Lease, grant: Grant) -> bool:
+        """A shared session may still have a hold whose release is on its way, or that an abandoned acquire
+        with another label has got."""
+        run, label = self._options.run or {}, grant.get('label')
+        return (bool(run) != bool(label) or run.get('once', label) != label
+                or any(session.was_released(name, grant['token']) for name in self._names))
+
+    async def _give_back(self, session: Lease, grant: Grant) -> None:
+        is_unused = 'label' in grant and not session.was_released(self._names[0], grant['token'])
+        await session.release(self._names, grant['token'], NOT_STARTED if is_unused else '')
+
+    async def _take(self, session: Lease, grant: Grant) -> Hold | None:
+        self._token = grant['token']
+        return await session.adopt(lambda: Hold(session, self._names, grant, self._options),
                                    max(self._end, time.monotonic() + LEAST_PATIENCE), self._stop)
 
-    async def _send_acquire(self, waiter: Waiter, session: Lease, queues: bool) -> int:
-        """Returns the fencing token. A queued request asks for a long wait, because a wait that times out
-        at the server loses its place in the queue."""
+    async def _send_acquire(self, waiter: Waiter, session: Lease, queues: bool) -> Grant:
+        """A queued request asks for a long wait, because a wait that times out at the server loses its
+        place in the queue."""
         def queued() -> Request:
             request = self._request(session, '10m', self._leave_after(waiter, session))
             request.is_taken_back = request.is_queued = True
@@ -216,7 +232,7 @@ class Acquire:
             patience = self._patience(PATIENCE) if self._left() > 0 else session.tidying()[0]
             limit = min(ATTEMPT, patience / len(self._context.directory.configured))
             answer = await self._members.call(request, patience, limit, self._stop)
-        return int(answer.json()['token'])
+        return Grant(answer.json())
 
     def _leave_after(self, waiter: Waiter, session: Lease) -> str | None:
         """Returns how long the waiter keeps its place after its connection has closed."""
@@ -227,11 +243,14 @@ class Acquire:
         is_brief = waiter.is_seated and self._context.directory.fingerprint
         return duration(session.tidying()[0]) if is_brief else None
 
-    def _request(self, session: Lease | None, wait: str, leave_after: str | None = None) -> Request:
+    def _request(self, session: Lease | None, wait: str, leave_after: str | None = None,
+                 is_withdrawal: bool = False) -> Request:
         """Without a session, the request opens one."""
         fields: dict[str, Any] = {'mode': 'shared'} if self._options.shared else {}
         if self._options.limit is not None:
             fields['limit'] = self._options.limit
+        if not is_withdrawal:  # Other hosts would skip a label while a withdrawal holds its run.
+            fields |= self._options.run or {}
         body: dict[str, Any] = {'metadata': self._options.metadata or {}}
         times = {'wait': wait}
         if leave_after:
@@ -253,8 +272,8 @@ class Acquire:
     async def _withdraw(self, session: Lease) -> None:
         """Leaves the queue with a try, because a delayed DELETE could release the next hold."""
         with contextlib.suppress(GavelError):
-            answer = await self._members.call(self._request(session, '0s'), *session.tidying())
-            await session.release(self._names, answer.json()['token'])
+            request = self._request(session, '0s', is_withdrawal=True)
+            await self._give_back(session, (await self._members.call(request, *session.tidying())).json())
 
     def _left(self) -> float:
         return self._end - time.monotonic()

@@ -3,7 +3,7 @@ import contextlib
 import functools
 import inspect
 import os
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from typing import Any, Self, TypeVar
 
 from .acquiring import Acquire
@@ -21,7 +21,7 @@ from .hold import Hold, LockOptions
 from .inspection import inspect_lock
 from .iteration import AsyncSteps
 from .keys import Keys, WriteOptions
-from .lease import TTL, Lease, open_lease
+from .lease import FAILED, SUCCEEDED, TTL, Lease, open_lease
 from .lock import Leadership, Lock
 from .loss import OnLost
 from .members import PATIENCE
@@ -29,6 +29,7 @@ from .pages import Pages
 from .polling import OnContact
 from .registration import OnRegistered, Registrar
 from .replica import OnChange, OnState, Replica
+from .runs import acquire_run, as_run
 from .scheduling import Stop
 from .session import Session
 from .watch import Watch
@@ -43,11 +44,16 @@ class AsyncLock:
     """The names of the locks."""
     token: int
     """The fencing token."""
+    label: str | None
+    """The label of a run, or None for an ordinary hold."""
+    attempt: int | None
+    """The number of a run among those of its label, from 1."""
     session: Session
     """The session that holds the lock."""
 
     def __init__(self, held: Lock) -> None:
         self.held, self.names, self.token, self.session = held, held.names, held.token, held.session
+        self.label, self.attempt = held.label, held.attempt
 
     def check(self) -> None:
         """Raises LockLost unless the lock is certainly still held. It sends no request, so it is cheap."""
@@ -118,8 +124,8 @@ class AsyncRegistration:
 L = TypeVar('L', bound=AsyncLock)
 
 
-async def _release(hold: Hold) -> bool:
-    return await complete(hold.release())
+async def _release(hold: Hold | None) -> bool:
+    return hold is not None and await complete(hold.release())
 
 
 async def _close(lease: Lease) -> bool:
@@ -209,6 +215,23 @@ class AsyncGavel:
         return AsyncLock(Lock(await call(
             lambda stop: Acquire(self._context, names, parsed, enclosing, stop).run(), _release)))
 
+    async def run_once(self, name: str, function: Callable[[AsyncLock], Awaitable[object]], *,
+                       label: str = OMITTED, every: float = OMITTED, offset: float = 0, attempts: int = 1,
+                       **options: Any) -> bool:
+        """Awaits `function` as Gavel.run_once() calls it. A loss is handled as in lock()."""
+        if not callable(function):
+            raise TypeError(f'function must be callable, not {function!r}')
+        validate_callbacks(can_await=True, function=function)
+        parsed = as_run(_lock_options(**options), name, label, every, offset, attempts)
+        if hold := await call(functools.partial(acquire_run, self._context, name, parsed, enclosing_holds()),
+                              _release):
+            async with _holding(AsyncLock(Lock(hold))) as lock:
+                hold.result = FAILED
+                if inspect.isawaitable(result := function(lock)):
+                    await result
+                hold.result = SUCCEEDED
+        return hold is not None
+
     async def inspect_lock(self, name: str) -> LockInfo:
         """Returns the holders and waiters of a lock."""
         return await call(functools.partial(inspect_lock, self._context, name))
@@ -258,13 +281,13 @@ class AsyncGavel:
         return await call(lambda stop: Keys(self._context, stop, timeout).get(key, given('at', at)))
 
     async def put(self, key: str, value: object, *, if_revision: int = OMITTED,
-                  guard: AsyncLock = OMITTED, session: Session = OMITTED,
+                  guard: AsyncLock = OMITTED, session: Session = OMITTED, ttl: float | None = None,
                   content_type: str | None = None, author: str | None = None, reason: str | None = None,
                   timeout: float | None = None) -> int:
         """Stores a value and returns the revision, as Gavel.put() does."""
         options = _write_options(if_revision, guard, author, reason)
         return await call(lambda stop: Keys(self._context, stop, timeout).put(
-            key, value, options, session.id if given('session', session) else None, content_type))
+            key, value, options, session.id if given('session', session) else None, content_type, ttl))
 
     async def delete(self, key: str, *, if_revision: int = OMITTED, guard: AsyncLock = OMITTED,
                      recursive: bool = False, author: str | None = None, reason: str | None = None,

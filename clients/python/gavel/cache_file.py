@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable
 from typing import Any, BinaryIO
 
 from .callbacks import log
+from .clock import seconds_in
 from .config import Entry, Snapshot
 from .errors import GavelError
 
@@ -108,7 +109,8 @@ class CacheFile:
     def _entries_of(self, document: Any) -> dict[str, Entry]:
         entries = (Entry(self._own_key(item['key']), base64.b64decode(item['value'], validate=True),
                          _field(item, 'content_type', str), _field(item, 'revision', int),
-                         _field(item, 'version', int)) for item in _field(document, 'entries', list))
+                         _field(item, 'version', int), seconds_in(item.get('ttl')))
+                   for item in _field(document, 'entries', list))
         return {each.key: each for each in entries}
 
     def _own_key(self, key: object) -> str:
@@ -151,8 +153,8 @@ class CacheFile:
 
 def _items(entries: Iterable[Entry]) -> list[dict[str, object]]:
     return [{'key': each.key, 'value': base64.b64encode(each.value).decode(),
-             'content_type': each.content_type, 'revision': each.revision, 'version': each.version}
-            for each in entries]
+             'content_type': each.content_type, 'revision': each.revision, 'version': each.version,
+             **({'ttl': f'{each.ttl}s'} if each.ttl else {})} for each in entries]
 
 
 def _line(document: object) -> bytes:

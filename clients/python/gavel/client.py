@@ -3,14 +3,14 @@ import functools
 import math
 import os
 import threading
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Self
 
 from .acquiring import Acquire
 from .arguments import OMITTED, Point, given
 from .block import enclosing_holds
 from .cache import Cache
-from .callbacks import Dispatcher, call_safely, validate_callbacks
+from .callbacks import Dispatcher, call_fully, call_safely, validate_callbacks
 from .clock import Clock, clock_of_sleep
 from .config import Applied, Entry, KeyChange, LockInfo, Outcome, Reset, Revision, Tag
 from .context import Context
@@ -23,7 +23,7 @@ from .hold import LockOptions
 from .inspection import inspect_lock
 from .iteration import Steps
 from .keys import Keys, WriteOptions
-from .lease import TTL, open_lease
+from .lease import FAILED, SUCCEEDED, TTL, open_lease
 from .lock import Leadership, Lock
 from .loss import OnLost
 from .members import PATIENCE
@@ -31,6 +31,7 @@ from .pages import Pages
 from .polling import OnContact
 from .registration import OnRegistered, Registrar, Registration
 from .replica import OnChange, OnState, Replica
+from .runs import acquire_run, as_run
 from .scheduling import Stop, call_in_background, run_call
 from .session import Session
 from .watch import Watch
@@ -108,6 +109,32 @@ class Gavel:
 
     Without a block, a loss stops nothing. Call check() before each step, or pass `on_lost="exit"`."""
 
+    def run_once(self, name: str, function: Callable[[Lock], object], *, label: str = OMITTED,
+                 every: float = OMITTED, offset: float = 0, attempts: int = 1,
+                 stop: threading.Event | None = None, **options: Any) -> bool:
+        """Calls `function` as the block of the lock `name`, unless its label has already run on any host.
+
+        Returns whether it was called. The cluster records a return as a success, an exception as a failure,
+        and a lost lock as an interruption. The exception is passed on.
+
+        - `label`: names the run, such as a date or a version.
+        - `every`: the job's period. Without `label`, the label is the period's start by the cluster's clock.
+        - `offset`: shifts the periods, which are multiples of `every` since 1970 in UTC.
+        - `attempts`: how many runs the label may have until one succeeds.
+
+        The other options are those of lock(), except `shared` and `limit`."""
+        if not callable(function):
+            raise TypeError(f'function must be callable, not {function!r}')
+        validate_callbacks(function=function)
+        parsed = as_run(LockOptions(**options), name, label, every, offset, attempts)
+        if hold := run_call(functools.partial(acquire_run, self._context, name, parsed, enclosing_holds()),
+                            Stop(stop)):
+            with Lock(hold) as lock:
+                hold.result = FAILED
+                call_fully(function, lock)
+                hold.result = SUCCEEDED
+        return hold is not None
+
     def inspect_lock(self, name: str) -> LockInfo:
         """Returns the holders and waiters of a lock."""
         return run_call(functools.partial(inspect_lock, self._context, name))
@@ -158,21 +185,22 @@ class Gavel:
         return run_call(lambda stop: Keys(self._context, stop, timeout).get(key, given('at', at)))
 
     def put(self, key: str, value: object, *, if_revision: int = OMITTED, guard: Lock = OMITTED,
-            session: Session = OMITTED, content_type: str | None = None, author: str | None = None,
-            reason: str | None = None, timeout: float | None = None) -> int:
+            session: Session = OMITTED, ttl: float | None = None, content_type: str | None = None,
+            author: str | None = None, reason: str | None = None, timeout: float | None = None) -> int:
         """Stores a value and returns the revision. Values other than bytes and str are encoded as JSON.
         Without `content_type`, an existing key keeps its content type, and the value must be valid for it.
 
         - `if_revision`: raises Conflict unless the key is at this revision. 0 means that it must not exist.
         - `guard`: raises LockLost unless all locks of this Lock are still held.
         - `session`: the key is deleted when this session expires or is closed.
+        - `ttl`: the key is deleted after this time. A put without it makes the key permanent.
         - `author`, `reason`: one line each for the key's history.
         - `timeout`: as for get().
 
         None as `if_revision`, `guard` or `session` raises TypeError: omit the option instead."""
         options = _write_options(if_revision, guard, author, reason)
         return run_call(lambda stop: Keys(self._context, stop, timeout).put(
-            key, value, options, session.id if given('session', session) else None, content_type))
+            key, value, options, session.id if given('session', session) else None, content_type, ttl))
 
     def delete(self, key: str, *, if_revision: int = OMITTED, guard: Lock = OMITTED,
                recursive: bool = False, author: str | None = None, reason: str | None = None,
@@ -187,7 +215,9 @@ class Gavel:
                  otherwise: Sequence[Mapping[str, Any]] = (), *, guard: Lock = OMITTED,
                  author: str | None = None, reason: str | None = None,
                  timeout: float | None = None) -> Outcome:
-        """Runs a transaction. Conditions and operations are as in the HTTP API, and the rest as in put()."""
+        """Runs a transaction. Conditions and operations are as in the HTTP API, and the rest as in put().
+
+        The `ttl` of a put is in seconds."""
         options = _write_options(OMITTED, guard, author, reason)
         return run_call(lambda stop: Keys(self._context, stop, timeout).transact(
             conditions, then, otherwise, options))

@@ -14,6 +14,11 @@ def duration(seconds: float) -> str:
     return f'{round(seconds * 1000)}ms'
 
 
+def seconds_in(text: str | None) -> float | None:
+    """The cluster writes a duration of a second or more as, for example, `1.5s`."""
+    return None if text is None else float(text[:-1])
+
+
 class Stamp:
     """Records a moment by two clocks, because one may stop during a suspend and the other may be set back."""
 

@@ -6,6 +6,8 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
+from .clock import seconds_in
+
 
 @dataclass(frozen=True)
 class Entry:
@@ -20,6 +22,8 @@ class Entry:
     """The revision of the key's last change."""
     version: int
     """The number of puts since the key was created."""
+    ttl: float | None = None
+    """The TTL that the last put set, or None."""
 
     @property
     def text(self) -> str:
@@ -38,6 +42,8 @@ class Change:
     """The full key."""
     entry: Entry | None
     """The new entry, or None if the key was deleted."""
+    expired: bool = False
+    """Whether the key was deleted because its TTL ended."""
 
 
 @dataclass(frozen=True)
@@ -208,4 +214,10 @@ def entry_of(item: Mapping[str, Any]) -> Entry:
     fields['content_type'] = item['content_type']
     fields['revision'] = item['revision']
     fields['version'] = item['version']
+    if 'ttl' in item:
+        fields['ttl'] = seconds_in(item['ttl'])
     return entry
+
+
+def change_of(kind: str, event: Mapping[str, Any]) -> Change:
+    return Change(event['key'], entry_of(event) if kind == 'put' else None, event.get('expired', False))

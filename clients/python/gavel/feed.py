@@ -9,7 +9,7 @@ from urllib.parse import quote
 
 from .callbacks import in_background, log_later
 from .clock import Clock, Stamp
-from .config import Change, Revision, entry_of
+from .config import Change, Revision, change_of
 from .connection import Answer, Limits
 from .errors import Cancelled, GavelError, Unavailable
 from .events import Event, EventParser
@@ -264,7 +264,7 @@ class Feed:
         changes: dict[Subscription, list[Change]] = {}
         sizes: dict[Subscription, int] = {}
         for kind, data, _ in events:
-            change = Change(data['key'], entry_of(data) if kind == 'put' else None)
+            change = change_of(kind, data)
             size = CHANGE_BYTES + (len(change.entry.value) if change.entry else 0)
             subscriptions = [each for each in self._index.matching(change.key) if each.source is stream]
             for each in subscriptions:

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from .arguments import validate_flag, validate_seconds
 from .errors import LockLost, Unavailable
-from .lease import LOST, Lease
+from .lease import LOST, NOT_STARTED, Grant, Lease
 from .loss import Loss, OnLost, validate_on_lost
 from .request import Request
 from .scheduling import Stop
@@ -29,6 +29,7 @@ class LockOptions:
     hold_at_most: float = math.inf
     on_lost: OnLost = None
     session: Session | None = None
+    run: dict[str, object] | None = None  # These fields of the acquire make its grant a run.
 
     def __post_init__(self) -> None:
         for name in ('timeout', 'ttl', 'lock_delay', 'hold_at_most'):
@@ -56,8 +57,10 @@ class OpenBlock(Protocol):
 class Hold:
     """Is kept by its lease until the release, while the program keeps a Lock. The lease's mutex guards it."""
 
-    def __init__(self, lease: Lease, names: list[str], token: int, options: LockOptions) -> None:
-        self.lease, self.names, self.token = lease, names, token
+    def __init__(self, lease: Lease, names: list[str], grant: Grant, options: LockOptions) -> None:
+        self.lease, self.names, self.token = lease, names, int(grant['token'])
+        self.label, self.attempt = grant.get('label'), grant.get('attempt')
+        self.result = NOT_STARTED if self.label else ''  # The release reports this.
         self.session = options.session or Session(lease)
         self.loss = Loss(options.on_lost, functools.partial(_lock_lost, names))
         self.is_released = self.is_election = False
@@ -109,12 +112,13 @@ class Hold:
             if self.is_released:
                 return not self.loss.why
             self.is_released, self._block = True, None
+            result = '' if self.loss.why and self.result != NOT_STARTED else self.result
         # Closing a session reports only whether it still held any lock.
-        if lease.is_of_one_lock and len(self.names) == 1:
+        if lease.is_of_one_lock and len(self.names) == 1 and not result:
             was_held = await lease.close()
         else:
             try:
-                was_held = await lease.release(self.names, self.token)
+                was_held = await lease.release(self.names, self.token, result)
             finally:  # Otherwise the keep-alives would hold the lock forever after a Ctrl-C.
                 lease.forget(self.names)
                 if lease.is_of_one_lock or lease.is_closed:

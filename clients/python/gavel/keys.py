@@ -8,9 +8,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 from .arguments import Point, point_text, validate_flag, validate_seconds
+from .clock import duration, seconds_in
 from .config import Entry, KeyChange, Outcome, encoded, entry_of
 from .connection import Answer
 from .context import Context
@@ -31,13 +32,21 @@ def key_target(key: str) -> str:
 
 def entry_from(key: str, answer: Answer) -> Entry:
     return Entry(key, answer.body, answer.headers['content-type'], int(answer.headers['etag'].strip('W/"')),
-                 int(answer.headers['gavel-version']))
+                 int(answer.headers['gavel-version']), seconds_in(answer.headers.get('gavel-ttl')))
+
+
+def _ttl_text(ttl: float) -> str:
+    validate_seconds('ttl', ttl)
+    return duration(ttl)
 
 
 def _without_value(part: Mapping[str, Any], values: list[bytes]) -> dict[str, Any]:
     """Moves the value to `values`, and leaves NaN in its place, which no valid transaction contains."""
     if 'put' in part:
-        return {**part, 'put': _without_value(part['put'], values)}
+        put = _without_value(part['put'], values)
+        if (ttl := put.pop('ttl', None)) is not None:
+            put['ttl'] = _ttl_text(ttl)
+        return {**part, 'put': put}
     if 'value' not in part:
         return dict(part)
     if 'encoding' in part:
@@ -85,12 +94,13 @@ class Keys:
             raise
 
     async def put(self, key: str, value: object, options: WriteOptions, session: str | None = None,
-                  content_type: str | None = None) -> int:
+                  content_type: str | None = None, ttl: float | None = None) -> int:
         guard = options.guard
         if term := guard if guard and guard.is_election and key == guard.names[0] else None:
             session = session or term.lease.id  # Otherwise the key would outlive the leader's term.
         body, own_type = encoded(value)
-        request = Request('PUT', key_target(key) + (f'?session={session}' if session else ''), body,
+        query = ({'session': session} if session else {}) | ({} if ttl is None else {'ttl': _ttl_text(ttl)})
+        request = Request('PUT', key_target(key) + (f'?{urlencode(query)}' if query else ''), body,
                           {'Content-Type': content_type or own_type}, may_batch=True)
         request.headers['Keep-Type'] = 'false' if content_type else 'true'
         revision = int((await self._write(request, options))['revision'])

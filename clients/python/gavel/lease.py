@@ -33,6 +33,8 @@ UNWIND = 1.0
 TIDY_PATIENCE = 2.0
 # An acquire that opens its own session waits this long. Then it needs the session, for keep-alives.
 QUEUE_FOR = 0.25
+# A release reports one of these results for a run. Without one, the run counts as interrupted.
+SUCCEEDED, FAILED, NOT_STARTED = '&exit_code=0', '&exit_code=1', '&started=false'
 
 
 class HeldLock(Protocol):
@@ -51,6 +53,7 @@ class HeldLock(Protocol):
 
 
 H = TypeVar('H', bound=HeldLock)
+Grant = dict[str, Any]  # This is the response to an acquire.
 
 
 class Lease:
@@ -68,6 +71,7 @@ class Lease:
         self.is_over = False  # The session was closed, or the cluster reported that it is gone.
         self._confirmed = confirmed
         self.is_closed = self._has_sent_close = False
+        self.has_runs = False  # An acquire in this shared session has asked for a run.
         self._claims: dict[str, HeldLock | Stop] = {}  # A Stop marks an acquire in progress.
         self._released: dict[str, int] = {}  # An acquire may still receive these tokens.
 
@@ -100,6 +104,14 @@ class Lease:
             self._has_sent_close = True
             self._lose('the session was closed', has_passed_on=True)
         return await self._clean_up(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
+
+    async def abandon(self, job: str | None, token: int = 0) -> None:
+        """Closes the session of a failed acquire. That alone would use up an attempt of a granted run."""
+        try:
+            if job:
+                await self.release([job], token, NOT_STARTED)
+        finally:
+            await self.close()
 
     def end(self, why: str, has_passed_on: bool = True) -> None:
         with self.mutex:
@@ -194,15 +206,16 @@ class Lease:
     def was_released(self, name: str, token: int) -> bool:
         return token <= self._released.get(name, 0)
 
-    async def release(self, names: list[str], token: int) -> bool:
+    async def release(self, names: list[str], token: int, result: str = '') -> bool:
         """Returns False if a lock was not held. The token keeps a delayed request from releasing the next
-        hold."""
+        hold, so it may be 0 only before the session is closed."""
         with self.mutex:
             self._record_released(dict.fromkeys(names, token))
-        were_held = True
+        were_held, query = True, f'session={self.id}' + (f'&token={token}' if token else '') + result
         for name in names:
-            target = f'/v1/locks/{quote(name)}?session={self.id}&token={token}'
-            if (was_held := await self._clean_up(Request('DELETE', target))) is None:
+            request = Request('DELETE', f'/v1/locks/{quote(name)}?{query}')
+            # Expiry would release the lock, but lose the result of a run.
+            if (was_held := await self._clean_up(request, self.ttl if result and token else 0)) is None:
                 break  # The next keep-alive finds the remaining locks.
             were_held = were_held and was_held
         return were_held
@@ -217,10 +230,11 @@ class Lease:
         for name, token in tokens.items():
             self._released[name] = max(token, self._released.get(name, 0))
 
-    async def _clean_up(self, request: Request) -> bool | None:
+    async def _clean_up(self, request: Request, least_patience: float = 0) -> bool | None:
         """Returns False if the first attempt found nothing to release, and None if no member responded."""
+        patience, limit = self.tidying()
         try:
-            await self.context.members.call(request, *self.tidying())
+            await self.context.members.call(request, max(patience, least_patience), limit)
         except GavelError as error:
             if error.status in (404, 409):
                 return request.attempts > request.rejections
@@ -283,11 +297,13 @@ class Lease:
             return False
         with self.mutex:
             self.check_age()
+            released = self._released
             strays = self._reconcile(answer) if 'held' in answer else {}
             self._confirmed, self.round_trip = sent, request.took
         if not self.is_of_one_lock:
             for name, token in strays.items():
-                in_background(self.release([name], token))
+                is_unused = self.has_runs and token > released.get(name, 0)
+                in_background(self.release([name], token, NOT_STARTED if is_unused else ''))
         return True
 
     def _reconcile(self, answer: dict[str, Any]) -> dict[str, int]:
@@ -346,8 +362,8 @@ async def open_lease(context: Context, ttl: float, patience: float, stop: Stop, 
 
 
 async def open_by_acquire(context: Context, request: Request, ttl: float, patience: float,
-                          stop: Stop, queues: bool) -> tuple[Lease, int | None]:
-    """Sends an acquire that opens its own session. Returns that session, and the token unless the session is
+                          stop: Stop, queues: bool, job: str | None) -> tuple[Lease, Grant | None]:
+    """Sends an acquire that opens its own session. Returns that session, and the grant unless the session is
     still in the queue."""
     began = Stamp(context.clock)  # A retry gets the session of the first attempt.
     limit = _opening_limit(context, ttl, patience)
@@ -360,10 +376,10 @@ async def open_by_acquire(context: Context, request: Request, ttl: float, patien
         return Lease(context, answer.json()['session'], ttl, True, began, round_trip)
 
     answer = await context.sequencer.write(request, patience, limit, stop,
-                                           undo=lambda late: lease_of(late).close())
+                                           undo=lambda late: lease_of(late).abandon(job))
     lease = lease_of(answer)
     await lease.start(request.member)
-    return lease, None if answer.status == 202 else int(answer.json()['token'])
+    return lease, None if answer.status == 202 else answer.json()
 
 
 def _until_next_check() -> float:

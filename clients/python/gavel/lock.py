@@ -23,6 +23,10 @@ class Lock:
     """The names of the locks."""
     token: int
     """The fencing token."""
+    label: str | None
+    """The label of a run, or None for an ordinary hold."""
+    attempt: int | None
+    """The number of a run among those of its label, from 1."""
     session: Session
     """The session that holds the lock."""
     lost: threading.Event
@@ -31,6 +35,7 @@ class Lock:
     def __init__(self, hold: Hold) -> None:
         self._hold, self._was_entered = hold, False
         self.names, self.token, self.session = hold.names, hold.token, hold.session
+        self.label, self.attempt = hold.label, hold.attempt
         self.lost = hold.loss.event
 
     def __del__(self, is_exiting: Callable[[], bool] = sys.is_finalizing) -> None:

@@ -6,7 +6,7 @@ from urllib.parse import quote
 
 from .arguments import Point, point_text
 from .clock import duration
-from .config import Change, Entry, Reset, Revision, entry_of
+from .config import Change, Entry, Reset, Revision, change_of
 from .connection import Answer
 from .context import Context
 from .errors import Cancelled, GavelError
@@ -189,6 +189,5 @@ class KeyWatch(Watch):
 def _revisions(events: list[dict[str, Any]], history: str) -> list[Revision]:
     changes: dict[int, list[Change]] = {}
     for event in events:
-        entry = entry_of(event) if event['event'] == 'put' else None
-        changes.setdefault(event['revision'], []).append(Change(event['key'], entry))
+        changes.setdefault(event['revision'], []).append(change_of(event['event'], event))
     return [Revision(number, of_one, f'{number}.{history}') for number, of_one in changes.items()]

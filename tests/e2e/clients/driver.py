@@ -2,7 +2,7 @@
 
 A driver reads orders from its standard input and writes events, one JSON object per line. An event has the
 `id` of the order that caused it. Orders with different ids run concurrently. Times are in seconds, and values
-are in base64. An `entry` is {key, value, content_type, revision, ttl?}. A `change` is {key, value?, ttl?,
+are in base64. An `entry` is {key, value, content_type, revision, ttl?}. A `change` is {key, value?,
 expired?}, with `expired` only if it is true. A point is a revision, a text, or {ms} since 1970. A `tag` is
 {name, prefix, revision, keys, author, reason, ms}.
 
@@ -41,7 +41,7 @@ observe: name                                           leader: entry?. ended: e
 register: key, value, ttl                               registered: registered, at first true. ended: error?
 update: registration (its id), value                    done: error?
 registered: registration                                done: registered
-get: key, at?                                           done: entry?
+get: key, at?, reads_ttl? (Go then also calls KeyTTL)   done: entry?
 put: key, value, content_type?, if_revision?,           done: revision or error
   session?, ttl?
 delete: key, if_revision?, recursive?                   done: existed or error

@@ -83,13 +83,20 @@ def in_each_library(test: Callable[[Setup], None]) -> Callable[[Run], None]:
 
 
 @in_each_library
-def test_the_cron_job_runs_on_one_machine_and_fails_during_an_outage(setup: Setup) -> None:
+def test_the_cron_job_runs_once_a_day_and_fails_during_an_outage(setup: Setup) -> None:
+    def runs() -> list[tuple[str, str]]:
+        return [(each['label'], each['state']) for each in setup.ask('GET', '/v1/runs/jobs/nightly')['runs']]
+
+    def is_skipped() -> bool:
+        with Example(setup, 'cron_job', '0') as job:
+            return job.result() == (0, ['skipped'])
+
     with Example(setup, 'cron_job', '0') as job:
-        assert job.result() == (0, ['running', 'done']) and not setup.lock('jobs/nightly')['held']
-    with Example(setup, 'cron_job', '60') as first:
-        first.await_line('running')
-        with Example(setup, 'cron_job') as second:
-            assert second.result() == (0, ['skipped'])
+        code, lines = job.result()
+    [(label, state)] = runs()
+    assert (code, lines, state) == (0, [f'running {label}', 'done'], 'succeeded')
+    # The next period may have begun in between.
+    assert is_skipped() or (is_skipped() and len(dict(runs())) == 2)
     setup.cluster.stop(signal.SIGKILL)
     with Example(setup, 'cron_job') as job:
         code, lines = job.result()

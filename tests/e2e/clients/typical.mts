@@ -23,6 +23,10 @@ try {
     else if (error instanceof Conflict) console.log(error.problem.revision);
 }
 
+const ran: boolean = await gavel.runOnce('report', {every: 3_600_000, attempts: 2}, ({label, attempt}) =>
+    gavel.put(`reports/${label}`, attempt, {ttl: 86_400_000}));
+console.log(ran, (await gavel.get('build'))?.ttl);
+
 const session = await gavel.session({ttl: 30_000});
 const lock: Lock = await gavel.acquire(['disk/a', 'disk/b'], {session, shared: true, timeout: 0});
 const wasHeld: boolean = await lock.release();

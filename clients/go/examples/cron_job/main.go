@@ -1,11 +1,10 @@
-// This program runs a job on only one of the machines that start it at the same time.
+// This program runs a job once a day, on one of the machines that start it.
 //
 //	usage: cron_job [SECONDS]
 package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log"
 	"os"
@@ -26,22 +25,22 @@ func main() {
 		}
 	}
 
-	err = client.WithLock(context.Background(), "jobs/nightly", func(ctx context.Context, _ *gavel.Lock) error {
-		fmt.Println("running")
+	ran, err := client.RunOnce(context.Background(), "jobs/nightly", func(ctx context.Context, run *gavel.Lock) error {
+		fmt.Println("running", run.Label())
 		select {
 		case <-time.After(duration):
 			return nil
 		case <-ctx.Done(): // The lock was lost.
 			return ctx.Err()
 		}
-	}, gavel.Timeout(0))
+	}, gavel.Every(24*time.Hour), gavel.Timeout(5*time.Second))
 
 	switch {
-	case err == nil:
-		fmt.Println("done")
-	case errors.Is(err, gavel.ErrTimeout): // Another machine holds the lock. An outage gives ErrUnavailable.
-		fmt.Println("skipped")
-	default:
+	case err != nil: // An outage gives ErrUnavailable, so that the job fails visibly instead of being skipped everywhere.
 		log.Fatal(err)
+	case ran:
+		fmt.Println("done")
+	default:
+		fmt.Println("skipped")
 	}
 }

@@ -159,8 +159,9 @@ function lineOf(document) {
 
 /** @param {Entry | LazyEntry} entry */
 function itemOf(entry) {
-    const {key, contentType, revision, version} = entry;
-    return {key, value: entry instanceof LazyEntry ? entry.base64 : toBase64(entry.value), content_type: contentType, revision, version};
+    const {key, contentType, revision, version, ttl} = entry;
+    return {key, value: entry instanceof LazyEntry ? entry.base64 : toBase64(entry.value), content_type: contentType, revision, version,
+            ttl: ttl && `${ttl / 1000}s`};
 }
 
 /** Unlike realpath(), this also follows a link whose target is missing. @param {string} path @returns {Promise<string>} */

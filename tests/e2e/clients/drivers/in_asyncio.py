@@ -9,8 +9,8 @@ import time
 from typing import Any
 
 from gavel import AsyncGavel, AsyncLock, GavelError
-from in_python import (BLOCK_ORDERS, Order, call_of, client_options, described, given, lock_options, many,
-                       opened, send, send_step, shown_changes, with_entry)
+from in_python import (BLOCK_ORDERS, Order, call_of, client_options, described, given, is_run, lock_options,
+                       many, opened, send, send_held, send_step, shown_changes, with_entry)
 
 inboxes: dict[str, asyncio.Queue[str]] = {}
 
@@ -18,7 +18,7 @@ inboxes: dict[str, asyncio.Queue[str]] = {}
 async def within_block(client: AsyncGavel, order: Order, lock: AsyncLock) -> None:
     opened[order['id']] = lock
     inbox = inboxes[order['id']] = asyncio.Queue()
-    send(order, 'held', token=lock.token, session=lock.session.id)
+    send_held(order, lock)
     lock.held.when_lost(lambda error: send(order, 'lost', message=str(error)))
     while True:
         try:
@@ -42,11 +42,16 @@ async def within_block(client: AsyncGavel, order: Order, lock: AsyncLock) -> Non
             send(order, 'done', **described(error))
 
 
-async def hold(client: AsyncGavel, order: Order) -> None:
+async def hold(client: AsyncGavel, order: Order) -> Order:
     options = lock_options(order)
+    if is_run(order):
+        ran = await client.run_once(order['names'][0], lambda lock: within_block(client, order, lock),
+                                    **options)
+        return {} if ran else {'skipped': True}
     async with (client.lead(order['names'][0], order['lead'], **options) if 'lead' in order
                 else client.lock(order['names'], **options)) as lock:
         await within_block(client, order, lock)
+    return {}
 
 
 async def churn(client: AsyncGavel, order: Order) -> None:
@@ -117,7 +122,7 @@ async def run_order(client: AsyncGavel | Exception, order: Order) -> None:
         if isinstance(client, Exception):
             raise client
         if order['do'] in LASTING:
-            await LASTING[order['do']](client, order)
+            result = await LASTING[order['do']](client, order) or {}
         elif order['do'] == 'nest':
             async with client.lock(order['name']), client.lock(order['name']):
                 pass

@@ -1,8 +1,8 @@
 """This is the driver of the command line. ../driver.py describes the protocol.
 
-It has the orders hold (of one lock), leave, cancel, spawn, nest, get, put and watch. The block of a hold is a
-shell under `gavel lock`. If that shell does not heed a loss and is killed, the driver exits as gavel did,
-as a program does that a library has ended.
+It has the orders hold (of one lock), leave, fail, cancel, spawn, nest, get, put and watch. The block of a
+hold is a shell under `gavel lock`. If that shell does not heed a loss and is killed, the driver exits as
+gavel did, as a program does that a library has ended.
 """
 import base64
 import json
@@ -15,7 +15,7 @@ import threading
 from typing import Any
 
 Order = dict[str, Any]
-LOST = 122
+LOST, FAILED = 122, 1
 ERRORS = {118: 'unavailable', 119: 'unavailable', LOST: 'lost', 123: 'timeout', 124: 'timeout'}
 printing = threading.Lock()
 # This maps the id of a hold or a watch to its gavel.
@@ -49,19 +49,30 @@ def tell_shell(gavel: 'subprocess.Popen[str]', line: str) -> None:
     print(line, file=gavel.stdin, flush=True)
 
 
+def durations(order: Order, *names: str) -> list[str]:
+    return [f'--{each}={round(order[each] * 1000)}ms' for each in names if each in order]
+
+
 def hold(order: Order) -> Order:
     [name] = order['names']
-    options = [f'--{each}={round(order[each] * 1000)}ms' for each in ('ttl', 'timeout') if order.get(each)]
+    options = durations(order, *filter(order.get, ('ttl', 'timeout', 'every', 'offset')))
+    options += [f'--{each}={order[each]}' for each in ('once', 'attempts') if each in order]
     options += ['--no-wait'] * (order.get('timeout') == 0)
     options += ['--on-lost=none'] * (order.get('on_lost') == 'continue')
     is_deaf = order.get('heeds') is False
     # The shell prints events without their id.
-    script = ('trap "" TERM; ' * is_deaf + 'printf \'{"event":"held","token":%s,"session":"%s"}\\n\' '
-              '"$GAVEL_LOCK_TOKEN" "$GAVEL_SESSION"; exec sh')
+    script = ('trap "" TERM; ' * is_deaf + 'printf \'{"event":"held","token":%s,"session":"%s",'
+              '"label":"%s","attempt":%s}\\n\' "$GAVEL_LOCK_TOKEN" "$GAVEL_SESSION" "$GAVEL_RUN_LABEL" '
+              '"${GAVEL_RUN_ATTEMPT:-0}"; exec sh')
     gavel = running[order['id']] = start('lock', name, *options, '--', 'sh', '-c', script)
+    line = None
     for line in gavel.stdout or ():
         send(**{'id': order['id'], **json.loads(line)})
     outcome = outcome_of(gavel)
+    if not (line or outcome):
+        return {'skipped': True}
+    if line and gavel.returncode == FAILED and gavel not in cancelled:
+        outcome['error'] = 'own'
     if gavel.returncode == LOST:
         send(order['id'], 'lost', message=outcome['message'])
         if is_deaf and order.get('on_lost') != 'continue':
@@ -82,7 +93,8 @@ def call(order: Order) -> Order:
         inner = ['gavel', '--exit-codes=distinct', 'lock', order['name'], '--', 'true']
         gavel = start('lock', order['name'], '--', *inner)
     elif order['do'] == 'put':
-        gavel = start('put', order['key'], base64.b64decode(order['value']).decode())
+        text = base64.b64decode(order['value']).decode()
+        gavel = start('put', order['key'], text, *durations(order, 'ttl'))
     else:
         assert order['do'] == 'get', order
         gavel = start('get', order['key'], '-o', 'value')
@@ -101,8 +113,8 @@ def run_order(order: Order) -> None:
 
 def main() -> None:
     for order in map(json.loads, sys.stdin):
-        if order['do'] == 'leave':
-            tell_shell(running[order['id']], 'exit 0')
+        if order['do'] in ('leave', 'fail'):
+            tell_shell(running[order['id']], f'exit {FAILED if order["do"] == "fail" else 0}')
         elif order['do'] == 'cancel':
             cancelled.add(running[order['id']])
             running[order['id']].terminate()

@@ -10,7 +10,7 @@ import {setTimeout as pause} from 'node:timers/promises';
 import {Conflict, Gavel, GavelError, LockLost, LockTimeout, Unavailable}
     from '../../../../clients/javascript/src/node/index.js';
 
-/** @import {Cache, Change, Entry, Leadership, Lock, Registration, Session, Tag} from '../../../../clients/javascript/index.js' */
+/** @import {Cache, Change, Entry, Leadership, Lock, Registration, Run, Session, Tag} from '../../../../clients/javascript/index.js' */
 /** @typedef {Record<string, any>} Order */
 
 class Own extends Error {}
@@ -64,12 +64,12 @@ const bytes = (/** @type {string} */ text) => Buffer.from(text, 'base64');
 /** @param {Entry | null | undefined} entry */
 function shown(entry) {
     return entry ? {key: entry.key, value: Buffer.from(entry.value).toString('base64'),
-                    content_type: entry.contentType, revision: entry.revision} : undefined;
+                    content_type: entry.contentType, revision: entry.revision, ttl: entry.ttl && entry.ttl / 1000} : undefined;
 }
 
 /** @param {readonly Change[]} changes */
 function shownChanges(changes) {
-    return changes.map(({key, entry}) => ({key, value: shown(entry)?.value}));
+    return changes.map(({key, entry, expired}) => ({key, value: shown(entry)?.value, expired}));
 }
 
 /** Returns the options that all writes have. @param {Order} order */
@@ -100,13 +100,13 @@ async function cancellation(signal) {
     if (!signal.aborted) await once(signal, 'abort');
 }
 
-/** @param {Order} order @param {Lock} lock @returns {Promise<void>} */
+/** @param {Order} order @param {Lock & Partial<Run>} lock @returns {Promise<void>} */
 function withinBlock(order, lock) {
     lock.signal.addEventListener('abort', () => {
         tell(order, 'lost', {message: lock.signal.reason.message});
         if (order.heeds) blocks.get(order.id)?.('leave');
     });
-    tell(order, 'held', {token: lock.token, session: lock.session.id});
+    tell(order, 'held', {token: lock.token, session: lock.session.id, label: lock.label, attempt: lock.attempt});
     return new Promise((leave, fail) => blocks.set(order.id, async (what) => {
         if (what === 'leave') return leave();
         if (what === 'fail') return fail(new Own());
@@ -120,9 +120,9 @@ function withinBlock(order, lock) {
     }));
 }
 
-/** @type {Record<string, (order: Order, signal: AbortSignal) => Promise<void>>} */
+/** @type {Record<string, (order: Order, signal: AbortSignal) => Promise<object | void>>} */
 const lasting = {
-    hold(order, signal) {
+    async hold(order, signal) {
         const onLost = order.on_lost === 'default' ? undefined : order.on_lost ?? (() => {});
         const options = {signal, ttl: ms(order.ttl), timeout: ms(order.timeout), onLost,
                          holdAtMost: ms(order.hold_at_most), lockDelay: ms(order.lock_delay)};
@@ -132,6 +132,11 @@ const lasting = {
                 terms.set(order.id, term);
                 return block(term);
             });
+        }
+        if ('once' in order || 'every' in order) {
+            const run = {...('once' in order && {label: order.once}), ...('every' in order && {every: ms(order.every)}),
+                           offset: ms(order.offset), attempts: order.attempts, session: sessions.get(order.session)};
+            return await client.runOnce(order.names[0], {...options, ...run}, block) ? {} : {skipped: true};
         }
         const sharing = {shared: order.shared, limit: order.limit, session: sessions.get(order.session)};
         return client.lock(order.names, {...options, ...sharing}, block);
@@ -207,7 +212,8 @@ const brief = {
     },
     get: async ({key, at}) => ({entry: shown(await client.get(key, ofPoint('at', at)))}),
     put: async (order) => ({revision: await client.put(order.key, bytes(order.value), {
-        ...ofWrite(order), contentType: order.content_type, ...(order.session && {session: sessions.get(order.session)})})}),
+        ...ofWrite(order), contentType: order.content_type, ttl: ms(order.ttl),
+        ...(order.session && {session: sessions.get(order.session)})})}),
     delete: async (order) => ({existed: await client.delete(order.key, {...ofWrite(order), recursive: order.recursive})}),
     async entries({prefix, at}) {
         const entries = [];
@@ -228,8 +234,8 @@ const brief = {
         shownTags([await client.setTag(name, prefix, {...ofPoint('at', at), replace, author, reason})]),
     tags: async ({prefix}) => shownTags(await client.tags(prefix)),
     delete_tag: async ({name, prefix}) => ({existed: await client.deleteTag(name, prefix)}),
-    async swap({key, old, new: value, author, reason}) {
-        const get = {get: {key}}, put = {put: {key, value: bytes(value)}};
+    async swap({key, old, new: value, ttl, author, reason}) {
+        const get = {get: {key}}, put = {put: {key, value: bytes(value), ttl: ms(ttl)}};
         const {succeeded, got} = await client.transact([{key, value: bytes(old)}], [put, get], [get], {author, reason});
         return {succeeded, entry: shown(got.get(key)) ?? null};
     },

@@ -53,7 +53,7 @@ def b64(value: bytes) -> str:
 
 def shown(entry: Entry) -> Order:
     return {'key': entry.key, 'value': b64(entry.value), 'content_type': entry.content_type,
-            'revision': entry.revision}
+            'revision': entry.revision, **({'ttl': entry.ttl} if entry.ttl else {})}
 
 
 def with_entry(entry: Entry | None) -> Order:
@@ -61,7 +61,8 @@ def with_entry(entry: Entry | None) -> Order:
 
 
 def shown_changes(changes: list[Any]) -> list[Order]:
-    return [{'key': each.key, **({'value': b64(each.entry.value)} if each.entry else {})} for each in changes]
+    return [{'key': each.key, **({'value': b64(each.entry.value)} if each.entry else {}),
+             **({'expired': True} if each.expired else {})} for each in changes]
 
 
 def given(order: Order, *names: str) -> Order:
@@ -72,7 +73,18 @@ def lock_options(order: Order) -> Order:
     options = {name: order[name] for name in order.keys() - {'do', 'id', 'names', 'lead', 'session', 'heeds'}}
     if options.setdefault('on_lost', lambda _: None) == 'default':
         del options['on_lost']
+    if 'once' in options:
+        options['label'] = options.pop('once')
     return {**options, 'session': opened.get(order.get('session', ''))}
+
+
+def is_run(order: Order) -> bool:
+    return 'once' in order or 'every' in order
+
+
+def send_held(order: Order, lock: Any) -> None:
+    run = {'label': lock.label, 'attempt': lock.attempt} if is_run(order) else {}
+    send(order, 'held', token=lock.token, session=lock.session.id, **run)
 
 
 def is_held(lock: Any) -> bool:
@@ -141,7 +153,7 @@ def call_of(client: Any, order: Order) -> tuple[Any, Callable[[Any], Order]]:
         case 'put':
             owner = {'session': opened[order['session']]} if order.get('session') else {}
             return client.put(key, base64.b64decode(order['value']), **notes,
-                              **given(order, 'if_revision', 'content_type'),
+                              **given(order, 'if_revision', 'content_type', 'ttl'),
                               **owner), lambda done: {'revision': done}
         case 'delete':
             options = given(order, 'if_revision', 'recursive')
@@ -164,7 +176,8 @@ def call_of(client: Any, order: Order) -> tuple[Any, Callable[[Any], Order]]:
         case 'delete_tag':
             return client.delete_tag(order['name'], order['prefix']), lambda done: {'existed': done}
         case 'swap':
-            get, put = {'get': {'key': key}}, {'put': {'key': key, 'value': base64.b64decode(order['new'])}}
+            get = {'get': {'key': key}}
+            put = {'put': {'key': key, 'value': base64.b64decode(order['new']), **given(order, 'ttl')}}
             condition = {'key': key, 'value': base64.b64decode(order['old'])}
             return client.transact([condition], [put, get], [get], **notes), lambda done: {
                 'succeeded': done.succeeded, 'entry': done.got[key] and shown(done.got[key])}
@@ -245,12 +258,10 @@ def serve(done: Future[None], client: Gavel, order: Order, lock: Lock) -> None:
         done.set_exception(error)
 
 
-def hold(client: Gavel, order: Order, stop: threading.Event) -> None:
-    options = {**lock_options(order), 'stop': stop}
-    with (client.lead(order['names'][0], order['lead'], **options) if 'lead' in order
-          else client.lock(order['names'], **options)) as lock:
+def hold(client: Gavel, order: Order, stop: threading.Event) -> Order:
+    def block(lock: Lock) -> None:
         opened[order['id']], inboxes[order['id']] = lock, queue.SimpleQueue()
-        send(order, 'held', token=lock.token, session=lock.session.id)
+        send_held(order, lock)
         lock.when_lost(lambda error: send(order, 'lost', message=str(error)))
         if order.get('heeds'):
             return within_block(client, order, lock)
@@ -261,6 +272,14 @@ def hold(client: Gavel, order: Order, stop: threading.Event) -> None:
             with contextlib.suppress(LockLost):
                 done.exception()
         done.result()
+
+    options = {**lock_options(order), 'stop': stop}
+    if is_run(order):
+        return {} if client.run_once(order['names'][0], block, **options) else {'skipped': True}
+    with (client.lead(order['names'][0], order['lead'], **options) if 'lead' in order
+          else client.lock(order['names'], **options)) as lock:
+        block(lock)
+    return {}
 
 
 def churn(client: Gavel, order: Order, stop: threading.Event) -> None:
@@ -327,7 +346,7 @@ def run_order(client: Gavel | Exception, order: Order, stop: threading.Event) ->
         if isinstance(client, Exception):
             raise client
         if order['do'] in LASTING:
-            LASTING[order['do']](client, order, stop)
+            result = LASTING[order['do']](client, order, stop) or {}
         else:
             done, describe = call_of(client, order)
             result = describe(done)

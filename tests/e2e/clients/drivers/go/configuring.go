@@ -32,6 +32,25 @@ func shownChanges(changes []gavel.Change) []fields {
 	return all
 }
 
+func (o order) get(ctx context.Context) (fields, error) {
+	result, err := shownIfFound(client.Get(ctx, o.Key))
+	if result != nil && err == nil && o.ReadsTTL {
+		ttl, err := client.KeyTTL(ctx, o.Key)
+		if ttl > 0 {
+			result["entry"].(fields)["ttl"] = ttl.Seconds()
+		}
+		return result, err
+	}
+	return result, err
+}
+
+func (o order) expiry() (options []gavel.WriteOption) {
+	if o.TTL != nil {
+		options = append(options, gavel.ExpireAfter(seconds(*o.TTL)))
+	}
+	return options
+}
+
 func (o order) history(ctx context.Context) (fields, error) {
 	history, err := client.History(ctx, o.Key, o.limit())
 	changes := []fields{}
@@ -118,9 +137,9 @@ func (o order) obey(ctx context.Context) (fields, error) {
 		if o.At.Point != "" {
 			return shownIfFound(client.GetAt(ctx, o.Key, o.At.Point))
 		}
-		return shownIfFound(client.Get(ctx, o.Key))
+		return o.get(ctx)
 	case "put":
-		revision, err := client.Put(ctx, o.Key, o.value(), o.writeOptions()...)
+		revision, err := client.Put(ctx, o.Key, o.value(), append(o.writeOptions(), o.expiry()...)...)
 		return fields{"revision": revision}, err
 	case "delete":
 		existed, err := client.Delete(ctx, o.Key, o.writeOptions()...)
@@ -139,7 +158,7 @@ func (o order) obey(ctx context.Context) (fields, error) {
 	case "swap":
 		get := gavel.OpGet(o.Key)
 		outcome, err := client.Transact(ctx, gavel.Transaction{If: []gavel.Condition{gavel.ValueIs(o.Key, o.Old)},
-			Then: []gavel.Operation{gavel.OpPut(o.Key, o.New), get}, Else: []gavel.Operation{get}}, o.writeOptions()...)
+			Then: []gavel.Operation{gavel.OpPut(o.Key, o.New, o.expiry()...), get}, Else: []gavel.Operation{get}}, o.writeOptions()...)
 		result := fields{"succeeded": outcome.Succeeded, "entry": nil}
 		if entry, ok := outcome.Got[o.Key]; ok {
 			result["entry"] = shown(entry)
@@ -151,14 +170,23 @@ func (o order) obey(ctx context.Context) (fields, error) {
 
 func (o order) watch(ctx context.Context) (last error) {
 	onContact := gavel.OnContact(func(connected bool, _ error) { o.tell("contact", fields{"connected": connected}) })
-	client.WatchWithOptions(ctx, o.Prefix, o.Since, onContact)(func(update gavel.Update, err error) bool {
+	expired := map[any]bool{}
+	onExpired := gavel.OnExpired(func(key string) { expired[key] = true })
+	client.WatchWithOptions(ctx, o.Prefix, o.Since, onContact, onExpired)(func(update gavel.Update, err error) bool {
 		if last = err; err != nil {
 			return false
 		}
 		if update.Reset != "" {
 			o.tell("reset", fields{"reason": update.Reset})
 		}
-		told := fields{"number": update.Revision, "changes": shownChanges(update.Changes)}
+		changes := shownChanges(update.Changes)
+		for _, each := range changes {
+			if expired[each["key"]] {
+				each["expired"] = true
+				delete(expired, each["key"])
+			}
+		}
+		told := fields{"number": update.Revision, "changes": changes}
 		if update.Position != "" {
 			told["position"] = update.Position
 		}

@@ -28,6 +28,18 @@ func (o order) lockOptions() (options []gavel.LockOption) {
 	if o.Limit != nil {
 		options = append(options, gavel.Limit(*o.Limit))
 	}
+	if o.Once != nil {
+		options = append(options, gavel.Label(*o.Once))
+	}
+	if o.Every != nil {
+		options = append(options, gavel.Every(seconds(*o.Every)))
+	}
+	if o.Offset != nil {
+		options = append(options, gavel.Offset(seconds(*o.Offset)))
+	}
+	if o.Attempts != nil {
+		options = append(options, gavel.Attempts(*o.Attempts))
+	}
 	switch o.OnLost {
 	case "exit":
 		options = append(options, gavel.ExitOnLoss())
@@ -44,12 +56,19 @@ func (o order) hold(ctx context.Context) error {
 	if o.Lead != nil {
 		return client.Lead(ctx, o.Names[0], *o.Lead, o.withinBlock, o.lockOptions()...)
 	}
+	if o.Once != nil || o.Every != nil {
+		ran, err := client.RunOnce(ctx, o.Names[0], o.withinBlock, o.lockOptions()...)
+		if !ran && err == nil {
+			return errSkipped
+		}
+		return err
+	}
 	return client.WithLocks(ctx, o.Names, o.withinBlock, o.lockOptions()...)
 }
 
 func (o order) withinBlock(ctx context.Context, lock *gavel.Lock) error {
 	opened.Store(o.ID, lock)
-	o.tell("held", fields{"token": lock.Token(), "session": lock.Session().ID()})
+	o.tell("held", fields{"token": lock.Token(), "session": lock.Session().ID(), "label": lock.Label(), "attempt": lock.Attempt()})
 	for ended := ctx.Done(); ; {
 		select {
 		case <-ended:

@@ -29,7 +29,10 @@ type order struct {
 	Quiet, Digest, Heeds              bool
 	Count                             int
 	Seconds                           float64
-	TTL, Timeout                      *float64
+	TTL, Timeout, Every, Offset       *float64
+	Once                              *string
+	Attempts                          *int
+	ReadsTTL                          bool `json:"reads_ttl"`
 	Shared                            bool
 	Limit                             *int
 	Lead                              *string
@@ -48,11 +51,12 @@ type order struct {
 }
 
 var (
-	client  *gavel.Client
-	slept   atomic.Int64
-	opened  sync.Map // This has the sessions, locks, caches and registrations, by the id of their order.
-	telling sync.Mutex
-	errOwn  = errors.New("the block has failed")
+	client     *gavel.Client
+	slept      atomic.Int64
+	opened     sync.Map // This has the sessions, locks, caches and registrations, by the id of their order.
+	telling    sync.Mutex
+	errOwn     = errors.New("the block has failed")
+	errSkipped = errors.New("the label has already run")
 )
 
 func main() {
@@ -114,7 +118,9 @@ func (o order) tell(event string, more fields) {
 }
 
 func (o order) finish(event string, result fields, err error) {
-	if err != nil {
+	if err == errSkipped {
+		result = fields{"skipped": true}
+	} else if err != nil {
 		result = fields{"error": nameOf(err), "code": codeOf(err), "message": err.Error()}
 	}
 	o.tell(event, result)
