@@ -146,6 +146,7 @@ public:
     }
     std::uint16_t follower() { return static_cast<std::uint16_t>(leader() % cores_.size() + 1); }
 
+    Tick now() const { return now_; }
     statemachine::TimeMs true_time() const { return wall_; }
 
     // Submits at the member and gives the answer, if it came within the time.
