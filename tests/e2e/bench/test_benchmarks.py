@@ -37,6 +37,11 @@ def test_a_comparison_warms_up_before_its_first_figure(run, tmp_path):
     assert re.search(r'put-spread 256 +/s +\d.*lock-in-session 256 +/s +\d', output, re.S), output
 
 
+def test_all_keys_of_a_mass_expiry_expire(run, tmp_path):
+    output = benchmark(run, tmp_path, 'expiry', '--keys 1000 --ttl 2')
+    assert re.search(r'with a TTL: .* keys/s.*1,000 keys expired', output, re.S), output
+
+
 def test_the_watcher_of_a_load_gets_every_write(run):
     with Cluster(run) as cluster:
         cluster.start()
