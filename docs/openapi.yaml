@@ -4813,6 +4813,7 @@ components:
         reason: {type: string}
         puts: {type: integer}
         deletes: {type: integer}
+        expired: {$ref: '#/components/schemas/Expired'}
         changes: {description: The first 100 changes., type: array, items: {$ref: '#/components/schemas/ChangedKey'}}
     PrefixDiff:
       type: object
@@ -4839,6 +4840,7 @@ components:
         identity: {$ref: '#/components/schemas/ByIdentity'}
         author: {type: string}
         reason: {type: string}
+        expired: {$ref: '#/components/schemas/Expired'}
     KeyHistory:
       type: object
       required: [key, revision, oldest_revision, changes]

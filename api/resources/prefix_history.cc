@@ -150,6 +150,7 @@ Response log_response(const Call& call, const LogPage& page) {
         write_origin(json.open('{').number("revision", revision.revision), revision.at,
                      revision.signature);
         json.number("puts", revision.puts).number("deletes", revision.deletes);
+        if (revision.is_expiry) json.flag("expired", true);
         write_changed_keys(json, revision.changes);
         json.close(']').close('}');
     }
@@ -275,6 +276,7 @@ Response deleted_response(const Call& call, const statemachine::DeletedKeyList& 
     for (const auto& deletion : list.deletions()) {
         json.open('{').text("key", deletion->key).number("revision", deletion->revision);
         write_origin(json, deletion->at, *deletion);
+        if (deletion->is_expiry) json.flag("expired", true);
         json.close('}');
     }
     return end_page(json, call, list.has_more() ? place_of_name(list.deletions().back()->key) : "");

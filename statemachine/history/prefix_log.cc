@@ -22,7 +22,8 @@ LoggedRevision revision_begun_by(const LogRecord& record, const Ptr<KeyValue>& w
     return {.revision = record.position.revision,
             .at = written ? written->modified_at : record.at,
             .signature = written ? texts(written->author, written->reason, written->identity)
-                                 : texts(record.author, record.reason, record.identity)};
+                                 : texts(record.author, record.reason, record.identity),
+            .is_expiry = record.is_expiry};
 }
 
 }  // namespace

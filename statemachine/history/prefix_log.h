@@ -27,6 +27,7 @@ struct LoggedRevision {
     Signature signature{};
     std::uint64_t puts{};
     std::uint64_t deletes{};
+    bool is_expiry{};                  // An expiry has a revision of its own.
     std::deque<ChangedKey> changes{};  // These are the first PrefixLog::listed_changes_max.
 };
 
