@@ -900,6 +900,7 @@ paths:
             Gavel-Identity: {description: 'The identity that made the last change, unless it was anonymous.', schema: {type: string}}
             Gavel-Reason: {description: 'The reason for the last change, if one was given.', schema: {type: string}}
             Gavel-Session: {description: The session that owns an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
+            Gavel-TTL: {description: The TTL of a key that expires., schema: {$ref: '#/components/schemas/Duration'}}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
             '*/*': {schema: {type: string, format: binary}}
@@ -919,6 +920,7 @@ paths:
             Gavel-Identity: {description: 'The identity that made the last change, unless it was anonymous.', schema: {type: string}}
             Gavel-Reason: {description: 'The reason for the last change, if one was given.', schema: {type: string}}
             Gavel-Session: {description: The session that owns an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
+            Gavel-TTL: {description: The TTL of a key that expires., schema: {$ref: '#/components/schemas/Duration'}}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}

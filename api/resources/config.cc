@@ -233,6 +233,8 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
     if (!value->author.empty()) response.add("Gavel-Author", value->author);
     if (!value->identity.empty()) response.add("Gavel-Identity", value->identity);
     if (value->session != 0) response.add("Gavel-Session", session_id(value->session));
+    if (value->ttl != 0)
+        response.add("Gavel-TTL", format_duration(std::chrono::milliseconds(value->ttl)));
     if (!value->reason.empty()) response.add("Gavel-Reason", value->reason);
     response.fields += "Cache-Control: no-cache\r\n";
     if (conditions.is_unchanged(value)) {
