@@ -18,7 +18,7 @@ from support.run import Run
 
 # An option is known to take no name by the type of its value, or by its flag.
 OTHER_TYPES = {'', 'NUMBER', 'INT', 'REVISION', 'DURATION', 'SIZE', 'FILE', 'DIR', 'URL', 'HOST', 'HOST:PORT',
-               'SHELL-COMMAND', 'LIMIT', 'MODE', 'VARIABLE', 'GLOB', 'POINT'}
+               'SHELL-COMMAND', 'LIMIT', 'MODE', 'VARIABLE', 'GLOB', 'POINT', 'LABEL'}
 OTHER_OPTIONS = {'--reason', '--author', '--content-type', '--metadata', '--note', '--value', '--audience',
                  '--name-claim', '--client-address', '--certificate', 'session new --name'}
 
@@ -30,6 +30,7 @@ SAMPLES = {
     'rollback KEY|TREE/': '<tree>', '--session': '<session>', '--lock': '<lock>', '--key': '<key>',
     '--policy': '<policy>', '--peer-address': '127.0.0.1:2', '--reason': 'test',
     'rollback --to': '<revision>', 'lock NAME': '<new>', 'locks NAME': '<lock>', 'wait lock NAME': '<lock>',
+    'locks forget NAME': '<job>',
     'locks PREFIX': '<locks>', 'watch --locks': '<locks>', 'session ID': '<session>', 'token ID': '<token>',
     'access NAME': '<key>', 'member NAME': '<new>', 'cert NAME': '<new>',
     'member promote MEMBER': '<learner>', 'member demote MEMBER': '<voter>', 'leader MEMBER': '<voter>',
@@ -81,7 +82,7 @@ ACCEPTED = Exceptions({
         'import etcd --to']),
     'It only filters what is read: it may match nothing, and the empty one matches all.': (
         [MISTYPED, EMPTY], ['ls PREFIX', 'locks ls PREFIX', 'watch PREFIX', 'watch --locks',
-                            'tag ls PREFIX']),
+                            'tag ls PREFIX', 'locks jobs PREFIX']),
     'The identity may have been removed since.': ([MISTYPED], ['history --identity']),
     'The names of other systems begin with a slash, which an import strips.': ([SLASH], [
         'import consul --to', 'import etcd --to', 'import etcd --from']),
