@@ -1,0 +1,99 @@
+package gavel;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.net.http.HttpConnectTimeoutException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
+
+/** The connections to one endpoint, which all requests of a client share. */
+final class Link {
+    final Endpoint endpoint;
+    final boolean isAdvertised;
+    /** An advertised endpoint gets no credentials before it has shown the cluster's fingerprint. */
+    volatile boolean isVerified;
+    /** Orders the links by their latest failure. The cluster's monitor guards it. */
+    long failureNumber;
+
+    private final TlsFiles tls;
+    private final HttpTransport http;
+    private final Batcher calls = new Batcher(this);
+    private final Batcher keepAlives = new Batcher(this);
+    private final AtomicInteger failures = new AtomicInteger();
+
+    Link(Endpoint endpoint, TlsFiles tls, boolean isAdvertised) {
+        this.endpoint = endpoint;
+        this.tls = tls;
+        this.isAdvertised = isAdvertised;
+        isVerified = !isAdvertised;
+        http = new HttpTransport(endpoint);
+    }
+
+    /** Works like exchange(), but concurrent requests may share a batch. */
+    Response send(Request request, Map<String, String> envelope, long limit) throws IOException {
+        return switch (request.lane) {
+            case NONE -> exchange(request, envelope, limit);
+            case CALL -> calls.send(request, envelope, limit);
+            case KEEP_ALIVE -> keepAlives.send(request, envelope, limit);
+        };
+    }
+
+    boolean isBusy() {
+        return calls.isBusy();
+    }
+
+    /**
+     * Sends one request. The limit applies to the wait for the response and to each pause within it.
+     *
+     * @param envelope the headers that depend on the client rather than on the request
+     */
+    Response exchange(Request request, Map<String, String> envelope, long limit) throws IOException {
+        SSLContext context = endpoint.isTls() ? tls.context() : null;
+        Map<String, String> headers = new LinkedHashMap<>(envelope);
+        headers.putAll(request.headers);
+        headers.put("User-Agent", "gavel-java");
+        long silence = request.silence != 0 ? request.silence : limit;
+        long began = Clock.awake();
+        request.timesSent++;
+        try {
+            Response got = http.canSend(request) ? http.open(address(), context, request, headers, limit, silence)
+                    : SocketTransport.open(endpoint, address(), context, request, headers, limit, silence);
+            if (request.isStream && got.status() == 200) {
+                return got;
+            }
+            got = got.readBody();
+            request.took = Clock.awake() - began;
+            return got;
+        } catch (ConnectException | HttpConnectTimeoutException | UnknownHostException e) {
+            request.timesSent--;
+            throw e;
+        } catch (IOException e) {
+            Threads.checkInterrupt();
+            throw e;
+        }
+    }
+
+    /** A name can have several addresses, and Java connects only to the first. Each failure selects the next. */
+    private String address() throws UnknownHostException {
+        if (failures.get() == 0 || endpoint.isUnix()) {
+            return endpoint.host();
+        }
+        InetAddress[] all = InetAddress.getAllByName(endpoint.host());
+        int index = Math.floorMod(failures.get(), all.length);
+        return index == 0 ? endpoint.host() : all[index].getHostAddress();
+    }
+
+    /** One endpoint may stand for several members, and only a new connection can reach another one. */
+    void recordFailure() {
+        failures.incrementAndGet();
+        closeIdle();
+    }
+
+    void closeIdle() {
+        http.closeIdle();
+    }
+}
