@@ -757,6 +757,7 @@ void Member::turn() {
     policy_.steer(*core_, seen);
     if (seen.core->has_snapshot && policy_.assess(seen).holds_snapshot())
         around_.reached.count("snapshot waited for a commit");
+    core_->set_proposal_time(monotonic());
     if (auto early = core_->hand_on()) {
         const std::uint64_t run = run_;
         around_.reached.count("records and messages handed on before executing");
