@@ -228,7 +228,7 @@ void print_trees(FormatLevel level) {
 
 void print_runs(FormatLevel level) {
     constexpr TokenId team = TenantScript::team, socket = TenantScript::socket;
-    TenantScript script("runs", {.jobs = 2, .runs = 6, .runs_per_job = 4}, level);
+    TenantScript script("runs", {.jobs = 3, .runs = 6, .runs_per_job = 4}, level);
     const auto start = [&](const char* lock, const RunTerms& terms) {
         return script.run(team, AcquireLock{.name = lock,
                                             .details = {.run = terms},
@@ -273,7 +273,10 @@ void print_key_ttls(FormatLevel level) {
     for (const DurationMs ttl : {31'622'400'001, 31'622'400'000})
         script.run(team, PutKey{.key = "team/g", .ttl = ttl});
     script.run(team, SetTag{"now", "team/"});
-    script.run(TenantScript::socket, RollBack{.target = "team/", .is_prefix = true, .to = before});
+    RollBack back{.target = "team/", .is_prefix = true, .to = before};
+    script.run(TenantScript::socket, back);
+    back.except = {"team/a"};
+    script.run(TenantScript::socket, back);
     script.run(team, ApplyTree{"team/", {}, {{"team/h", "1"}}, true});
     for (int i = 0; i < 5; ++i) {
         script.run_without_caller(ExpireKeys{});
