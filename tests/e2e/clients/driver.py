@@ -89,6 +89,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from e2e.clients import java
 from support.access import AccessCluster
 from support.asking import Answer, ask, await_that
 from support.checkout import ROOT
@@ -111,6 +112,8 @@ def b64(value: bytes) -> str:
 
 @functools.cache
 def command_of(language: str) -> list[str]:
+    if language == 'java':
+        return java.command_of('Driver')
     if language != 'go':
         return {'python': [sys.executable, str(DRIVERS / 'in_python.py')],
                 'asyncio': [sys.executable, str(DRIVERS / 'in_asyncio.py')],

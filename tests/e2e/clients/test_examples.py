@@ -13,6 +13,7 @@ from typing import Self
 
 import pytest
 
+from e2e.clients import java
 from e2e.clients.driver import (GO, LANGUAGES, PYTHON, Setup, endpoints_of, for_each_language, one_member,
                                 setup_for)
 from support.asking import await_that
@@ -28,6 +29,8 @@ ELECTION = 'service/leader'
 @functools.cache
 def command_of(library: str, name: str) -> list[str]:
     folder = ROOT / 'clients' / library / 'examples'
+    if library == 'java':
+        return java.command_of('ConfigCache' if name == 'cache' else name.title().replace('_', ''))
     if library == 'go':
         program = str(ROOT / 'build/go/examples' / name)
         subprocess.run(['go', 'build', '-o', program, '.'], cwd=folder / name, env={**os.environ, **GO},

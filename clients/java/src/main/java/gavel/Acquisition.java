@@ -167,14 +167,23 @@ final class Acquisition {
         long limit = lease.cleanUpLimit();
         try {
             if (!lease.isOver() && !is("already-run")) {
-                long token = Grant.of(Threads.uninterrupted(
-                        () -> client.route.call(request(lease, false), 3 * limit, limit))).token();
-                lease.release(names, token,
-                        claim.pendingReleases.getOrDefault(token, once == null ? "" : Lease.NOT_STARTED));
+                releaseUnused(lease, claim, Grant.of(Threads.uninterrupted(
+                        () -> client.route.call(request(lease, false), 3 * limit, limit))));
             }
         } catch (GavelException e) {
             return; // The lock is held by others, or the next keep-alive releases it.
         }
+    }
+
+    /** A shared session may still have a hold whose release is on its way, or that of an abandoned acquire. */
+    private boolean isEarlierHold(Lease.Claim claim, Grant grant) {
+        return claim.pendingReleases.containsKey(grant.token())
+                || !(once == null ? grant.label().isEmpty() : once.accepts(grant.label()));
+    }
+
+    private void releaseUnused(Lease lease, Lease.Claim claim, Grant grant) {
+        lease.release(names, grant.token(),
+                claim.pendingReleases.getOrDefault(grant.token(), grant.label().isEmpty() ? "" : Lease.NOT_STARTED));
     }
 
     /** It also returns null if the session can no longer be used. */
@@ -183,9 +192,8 @@ final class Acquisition {
         for (long pause = Route.FIRST_PAUSE; !lease.isOver(); ) {
             long sent = Clock.awake();
             Grant grant = send(lease, claim, queues);
-            if (grant != null && claim.pendingReleases.containsKey(grant.token())) {
-                // This is an earlier hold, whose release may still arrive.
-                lease.release(names, grant.token(), claim.pendingReleases.get(grant.token()));
+            if (grant != null && isEarlierHold(claim, grant)) {
+                releaseUnused(lease, claim, grant);
                 if (left() > -LEAST_PATIENCE) {
                     continue;
                 }

@@ -1,7 +1,6 @@
 package gavel;
 
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -223,15 +222,11 @@ public final class Cache implements AutoCloseable {
         return new Update(Optional.empty(), revision, changes, update.position());
     }
 
-    /** A file has no TTLs, so entries are compared without them. */
     private static List<Change> difference(Map<String, Entry> old, Map<String, Entry> current) {
         Stream<Change> deleted = old.keySet().stream().filter(key -> !current.containsKey(key))
                 .map(key -> new Change(key, Optional.empty(), false));
-        Stream<Change> put = current.values().stream().filter(entry -> {
-            Entry earlier = old.get(entry.key());
-            return earlier == null || earlier.revision() != entry.revision()
-                    || !Arrays.equals(earlier.value(), entry.value());
-        }).map(Change::put);
+        Stream<Change> put = current.values().stream().filter(entry -> !entry.equals(old.get(entry.key())))
+                .map(Change::put);
         return Stream.concat(deleted, put).sorted(Comparator.comparing(Change::key)).toList();
     }
 

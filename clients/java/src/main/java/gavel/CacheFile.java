@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -129,7 +130,8 @@ final class CacheFile {
             ObjectNode node = entries.addObject().put("key", entry.key()).put("value", entry.value())
                     .put("content_type", entry.contentType()).put("revision", entry.revision())
                     .put("version", entry.version());
-            entry.ttl().ifPresent(ttl -> node.put("ttl", ttl.toMillis() + "ms"));
+            entry.ttl().ifPresent(ttl -> node.put("ttl",
+                    BigDecimal.valueOf(ttl.toMillis(), 3).stripTrailingZeros().toPlainString() + "s"));
         }
         return Json.bytes(document);
     }

@@ -93,6 +93,9 @@ public final class Gavel implements AutoCloseable {
             if (e.is("already-run")) {
                 return false;
             }
+            if (e.is("malformed-body") && !client.cluster.hasFingerprint()) {
+                throw new GavelException("needs-level", "runs require a cluster of Gavel 0.4.0", e.response);
+            }
             throw e;
         }
         lock.run(job);

@@ -39,6 +39,11 @@ public final class Once extends Options<Once> {
         return with(copy -> copy.attempts = attempts);
     }
 
+    /** Returns whether a grant with this label can be the response to this run's acquire. */
+    boolean accepts(String granted) {
+        return label == null ? !granted.isEmpty() : label.equals(granted);
+    }
+
     void addTo(ObjectNode acquire) {
         Json.putIfSet(acquire, "once", label);
         Json.putIfSet(acquire, "every", every);
