@@ -27,7 +27,7 @@ Entry Chance::entry(const Machine& machine) {
         entry.command);
     if (machine.globals().level >= tree_level && is_replaceable && percent(45))
         entry.command = tree_command(machine);
-    if (machine.globals().level >= job_level) add_runs(machine, entry.command);
+    if (machine.globals().level >= job_level && percent(15)) entry.command = job_command(machine);
     if (machine.globals().level >= key_ttl_level) add_ttls(machine, entry.command);
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
@@ -171,29 +171,28 @@ void Chance::add_level_9(Entry& entry) {
     });
 }
 
-// Runs crowd on three locks, so that labels meet and jobs reach their limits.
-void Chance::add_runs(const Machine& machine, Command& command) {
-    if (auto* acquire = std::get_if<AcquireLock>(&command); acquire != nullptr && percent(40)) {
-        RunTerms terms{.attempts = prng_.between(1, 3)};
-        if (percent(30)) terms.every = static_cast<DurationMs>(1'000 * prng_.between(1, 8));
-        if (terms.every > 1'000 && percent(50)) terms.offset = 1'000;
-        if (terms.every == 0 || percent(30))
-            terms.label = 'v' + std::to_string(7 + machine.revision() / 100 + prng_.below(3));
-        acquire->name = percent(60) ? "lock/0" : name("lock/", 3);
-        acquire->mode = LockMode::exclusive;
-        acquire->limit = 0;
-        acquire->details.run = terms;
-    } else if (auto* release = std::get_if<ReleaseLock>(&command)) {
-        for (const auto& lock : machine.locks("", "", 3, {})) {
-            if (lock.holders.empty() || !lock.holders[0]->details.run || percent(40)) continue;
-            *release = {.name = lock.name, .session = lock.holders[0]->session};
-        }
-        if (release->force || percent(20)) return;
-        release->was_not_started = percent(20);
-        if (!release->was_not_started) release->exit_code = prng_.below(3);
-    } else if (std::holds_alternative<EndLockDelay>(command) && percent(20)) {
-        command = ForgetJob{name("lock/", 3)};
+// Most runs have locks of their own, so that they start often enough to repeat and discard labels.
+Command Chance::job_command(const Machine& machine) {
+    const std::string lock = percent(70) ? "job/0" : name(percent(50) ? "job/" : "lock/", 2);
+    if (percent(4)) return ForgetJob{lock};
+    const auto view = machine.lock(lock);
+    if (view && !view->holders.empty() && percent(55)) {
+        ReleaseLock release{
+            .name = lock, .session = view->holders[0]->session, .was_not_started = percent(15)};
+        if (!release.was_not_started && percent(85)) release.exit_code = prng_.below(3);
+        return release;
     }
+    RunTerms terms{.attempts = prng_.between(1, 3)};
+    if (percent(25)) terms.every = static_cast<DurationMs>(1'000 * prng_.between(1, 8));
+    if (terms.every > 1'000 && percent(50)) terms.offset = 1'000;
+    if (terms.every == 0 || percent(30))
+        terms.label = 'v' + std::to_string(7 + machine.revision() / 100 + prng_.below(2));
+    const bool opens = percent(40);
+    return AcquireLock{.name = lock,
+                       .session = opens ? 0 : session(machine),
+                       .details = {.run = terms},
+                       .wait = percent(75) ? 5'000 : 0,
+                       .ttl = opens ? 1'000 : 0};
 }
 
 void Chance::add_ttls(const Machine& machine, Command& command) {

@@ -98,7 +98,7 @@ private:
     void add_level_6(const Machine& machine, Entry& entry);
     void add_level_8(const Machine& machine, Entry& entry);
     void add_level_9(Entry& entry);
-    void add_runs(const Machine& machine, Command& command);
+    Command job_command(const Machine& machine);
     void add_ttls(const Machine& machine, Command& command);
     Command tree_command(const Machine& machine);
     std::string sequenced_key(const Machine& machine);
