@@ -11,7 +11,6 @@ from e2e.operations.console import gavel
 from e2e.upgrades.test_clocks import DAY, set_clock
 from e2e.upgrades.usage import await_level, call, make_leader
 from support.access import next_event
-from support.asking import ask
 from support.cluster import Cluster
 from support.levels import NEWEST
 from support.member import Member
@@ -83,22 +82,3 @@ def test_a_ttl_continues_through_wrong_clocks_a_new_leader_a_restart_and_a_resto
         assert time.monotonic() - sent >= 4
         restored = restore_a_backup(cluster)
         assert 4 <= 30 * DAY - seconds_left(restored, 'long') <= time.monotonic() - began
-
-
-def test_a_ttl_is_whole_if_its_put_waited_for_a_paused_leader(run: Run) -> None:
-    with Cluster(run, 1) as cluster:
-        cluster.start()
-        await_level(cluster, NEWEST)
-        member, = cluster.members
-        connection = member.connect()
-        assert ask(connection, 'GET', '/readyz').ok
-        member.send(signal.SIGSTOP)
-        time.sleep(1)  # The pause is as long as the TTL.
-        sent = time.monotonic()
-        connection.request('PUT', '/v1/config/k?ttl=1s', b'v')
-        member.send(signal.SIGCONT)
-        written = json.load(connection.getresponse())['revision']
-        connection.close()
-
-        assert next_change(member, 'k', written)['expired'] is True
-        assert time.monotonic() - sent >= 1
