@@ -28,6 +28,10 @@ std::string history_target(const std::string& key) {
     return "/v1/history?key=" + percent_encode(key);
 }
 
+std::string kind_of_change(JsonView change) {
+    return change["expired"].is_true() ? "expire" : change["kind"].text();
+}
+
 void list_changes(const Context& context, const std::string& key,
                   std::optional<std::uint64_t> limit) {
     ListPrinter printer(context,

@@ -34,10 +34,6 @@ Column value_column() {
     return {"VALUE", [](JsonView item) { return value_cell(item, value_columns_in_table); }};
 }
 
-std::string kind_of_change(JsonView change) {
-    return change["expired"].is_true() ? "expire" : change["kind"].text();
-}
-
 std::string hint_if_tree_was_meant(const Context& context, const Failure& failure,
                                    const std::string& name) {
     // The owner of a tree may lack the permission for the key of the same name.

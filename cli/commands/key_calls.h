@@ -22,9 +22,6 @@ void print_put(const Context& context, const nlohmann::json& response, const std
 // Shows the beginning of each value in a table.
 Column value_column();
 
-// Returns "put", "delete" or "expire" for an entry of the history.
-std::string kind_of_change(JsonView change);
-
 // Returns advice if `name` is no key, but the name of a tree without its slash.
 std::string hint_if_tree_was_meant(const Context& context, const Failure& failure,
                                    const std::string& name);

@@ -95,7 +95,8 @@ Cell summarise_changes(JsonView revision, const std::string& prefix) {
         if (named == keys_named_in_table) break;
         const std::string key = change["key"].text();
         const bool is_below = key.size() > prefix.size();
-        text += (named++ == 0 ? "" : ", ") + kind_of_change(change) + ' ' +
+        text += (named++ == 0 ? "" : ", ") +
+                (revision["expired"].is_true() ? "expired" : change["kind"].text()) + ' ' +
                 (is_below ? key.substr(prefix.size()) : key);
     }
     const std::uint64_t count = revision["puts"].number() + revision["deletes"].number();
@@ -156,7 +157,7 @@ void print_with_differences(const Context& context, const nlohmann::json& entry)
     }
     for (const auto& change : array_in(entry, "changes")) {
         context.out << '\n'
-                    << kind_of_change(JsonDocument::of(change).root()) << ' '
+                    << (flag_in(entry, "expired") ? "expired" : text_of(change, "kind")) << ' '
                     << printable(text_of(change, "key")) << '\n'
                     << text_of(change, "diff");
     }
