@@ -18,7 +18,7 @@ OTHER_TEXTS = {'cursor', 'reason', 'author', 'wait', 'ttl', 'leave_after', 'sinc
                'file', 'openSession name', 'setIssuer issuer', 'Gavel-Author', 'Gavel-Reason', 'Gavel-Levels',
                'Idempotency-Key', 'If-Match', 'If-None-Match', 'Prefer', 'Keep-Type', 'keys_url', 'keys_ca',
                'revision', 'to_revision', 'if_as_at', 'at', 'until', 'from', 'to',
-               'Queue-For', 'applyTree value', 'name_claim', 'once', 'every', 'offset'}
+               'Queue-For', 'applyTree value', 'name_claim', 'once', 'every', 'offset', 'match'}
 
 # These are values for parameters: of one operation, of those under a path, or of all.
 SAMPLES = {

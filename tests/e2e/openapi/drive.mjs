@@ -12,6 +12,7 @@ import {Judge, comeAgain, problem} from './judge.mjs';
 import {limits} from './limits.mjs';
 import {Memory} from './memory.mjs';
 import {Requests, targetOf} from './requests.mjs';
+import {jobs} from './unsaid.mjs';
 
 const [gavel, ...options] = process.argv.slice(2);
 const option = (name, otherwise) => {
@@ -51,6 +52,7 @@ async function drive() {
         const answer = await call(members.endpoints[0], {method, target: '/v1/config/goes', headers: {}});
         if (answer.status >= 300) throw new Error(`${method} of a key: ${answer.body}`);
     }
+    for (const name of Object.values(jobs)) await runJob(name);
     await askToLetGo(operations, judge);
     await resumeAhead(watches, judge);
     await hearAll(watches, judge);
@@ -104,6 +106,15 @@ async function send(operation, {requests, judge, memory, chance}) {
 
 function hasSucceeded(id) {
     return [...statuses.get(id).keys()].some(status => status >= 200 && status < 300);
+}
+
+async function runJob(name) {
+    const [endpoint] = members.endpoints;
+    const body = Buffer.from('{"every":"1h"}');
+    const grant = await call(endpoint, {method: 'PUT', target: `/v1/locks/${name}?ttl=60s`, headers: {}, body});
+    const target = `/v1/locks/${name}?token=${JSON.parse(grant.body).token}&exit_code=0`;
+    const release = await call(endpoint, {method: 'DELETE', target, headers: {}});
+    if (release.status !== 200) throw new Error(`a run of ${name}: ${grant.body} ${release.body}`);
 }
 
 // Chance seldom asks one who holds a lock.

@@ -17,6 +17,8 @@ const verbs = {
 const addressBytesMax = 256;
 const runLabelBytesMax = 128;
 export const partsMax = 128;
+// Random acquires seldom leave a job, so these two have run before the first random request.
+export const jobs = {kept: 'ran/kept', retired: 'ran/retired'};
 
 // Where the added members are said to be: the others dial that, and so it is nobody else's.
 const place = createServer(socket => socket.destroy()).listen(0, '127.0.0.1');
@@ -81,6 +83,13 @@ const rules = {
     },
     explainLock(request) {
         if (!has(request, 'token')) drop(request, 'session');
+        else for (const name of ['from_position', 'limit', 'match']) drop(request, name);
+    },
+    getJob(request, values, chance) {
+        if (chance.often(50)) request.path.name = jobs.kept;
+    },
+    forgetJob(request, values, chance) {
+        if (chance.often(50) || request.path.name === jobs.kept) request.path.name = jobs.retired;
     },
     releaseLock(request, values) {
         if (isForced(request)) drop(request, 'exit_code');

@@ -41,7 +41,6 @@ def test_a_wait_is_counted_apart_from_the_work_of_its_route(run: Run) -> None:
         assert member.ask('PUT', '/v1/locks/a?ttl=1m&wait=0').ok
         assert member.ask('PUT', '/v1/locks/a?ttl=1m&wait=1s').status == 409
         member.ask('GET', '/v1/watch?prefix=&wait=1ms')
-        assert member.ask('PUT', '/v1/locks/a%22b%5C?ttl=1m', b'{"every":"1h"}').ok
 
         text = member.ask('GET', '/metrics').body
         promtool('check', 'metrics', given=text)
@@ -70,7 +69,8 @@ def test_each_panel_has_data_and_no_alert_fires_in_a_healthy_cluster(run: Run) -
             'rule_files': [str(ALERTS)],
             'scrape_configs': [{'job_name': 'gavel', 'static_configs': [{'targets': targets}]}]}))
         assert gavel(cluster, 'backup', str(cluster.folder / 'backup')).code == 0
-        assert gavel(cluster, 'lock', 'deploy', '--every', '1h', 'true').code == 0
+        # A name with characters that need escaping must not make the scrape fail.
+        assert gavel(cluster, 'lock', 'de"ploy\\', '--every', '1h', 'true').code == 0
         cluster.members[0].ask('GET', '/v1/watch?prefix=&wait=1ms')
 
         def results(expression: str) -> list[dict[str, dict[str, str]]]:
