@@ -212,9 +212,7 @@ func (a *acquisition) inSharedSession(ctx context.Context, s *Session) (*Lock, e
 	if err == nil {
 		return nil, failure(nil, "session-not-found", "session %s has expired or was closed", s.id)
 	}
-	if asError(err).Code != "already-run" {
-		a.withdraw(s, claim)
-	}
+	a.withdraw(s, claim)
 	return nil, err
 }
 
@@ -228,8 +226,8 @@ func (a *acquisition) acquireIn(ctx context.Context, s *Session, claim *claim) (
 			rest = firstPause // The next request must arrive before the waiter leaves the queue.
 		}
 		switch code := asError(err).Code; {
-		case err == nil && (a.isBeingReleased(claim, granted.Token) || !a.hasAskedFor(granted)):
-			a.giveBack(s, claim, granted)
+		case err == nil && a.isBeingReleased(claim, granted.Token):
+			s.release(a.names, granted.Token, "")
 			if a.left() > -leastPatience {
 				continue // The lock is probably free now, so retry even with a timeout of 0.
 			}
@@ -304,20 +302,6 @@ func (a *acquisition) isBeingReleased(claim *claim, token int64) bool {
 		}
 	}
 	return false
-}
-
-// hasAskedFor is false for the hold that an abandoned acquire with another label has got in a shared session.
-func (a *acquisition) hasAskedFor(granted grant) bool {
-	label, hasLabel := a.run["once"]
-	return (a.run != nil) == (granted.Label != "") && (!hasLabel || label == granted.Label)
-}
-
-func (a *acquisition) giveBack(s *Session, claim *claim, granted grant) {
-	result := granted.unused()
-	if a.isBeingReleased(claim, granted.Token) {
-		result = ""
-	}
-	s.release(a.names, granted.Token, result)
 }
 
 // awaitLock waits until the lease is fresh enough, and then returns the lock. It returns nil if the session is
@@ -442,12 +426,15 @@ func (a *acquisition) leaveAfter(s *Session) time.Duration {
 
 // withdraw leaves the queue with an acquire that does not wait. A delayed DELETE could release the next hold.
 func (a *acquisition) withdraw(s *Session, claim *claim) {
-	a.run = nil // Other hosts would skip a label while a withdrawal holds its run.
 	var granted grant
 	r, err := a.request(s, "0s")
 	limit := s.cleanupLimit()
 	if err == nil && a.client.members.callJSON(context.Background(), r, 3*limit, limit, &granted) == nil {
-		a.giveBack(s, claim, granted)
+		result := granted.unused()
+		if a.isBeingReleased(claim, granted.Token) {
+			result = ""
+		}
+		s.release(a.names, granted.Token, result)
 	}
 }
 

@@ -160,7 +160,7 @@ export class Acquire {
         try {
             lock = await this.#acquireIn(session);
         } catch (error) {
-            if (codeOf(error) !== 'already-run') await this.#withdraw(session);
+            await this.#withdraw(session);
             throw error;
         } finally {
             if (!lock) session.forget(this.#names);
@@ -181,8 +181,8 @@ export class Acquire {
             try {
                 const grant = await this.#sendAcquire(session, queues && !this.#nested);
                 this.#refusal = undefined;
-                if (this.#isLeftOver(session, grant)) {
-                    await this.#giveBack(session, grant);
+                if (this.#names.some((name) => session.wasReleased(name, grant.token))) {
+                    await session.release(this.#names, grant.token);  // An earlier release may still arrive.
                     if (this.#left() > -LEAST_PATIENCE) continue;
                 } else {
                     const lock = await this.#take(session, grant);
@@ -212,21 +212,6 @@ export class Acquire {
             }
         }
         return undefined;
-    }
-
-    /**
-     * A shared session may still have a hold whose release is on its way, or that an abandoned acquire with another
-     * label has got.
-     * @param {Session} session @param {Grant} grant
-     */
-    #isLeftOver(session, {token, label}) {
-        return !this.#run !== !label || (this.#run?.once ?? label) !== label
-            || this.#names.some((name) => session.wasReleased(name, token));
-    }
-
-    /** @param {Session} session @param {Grant} grant */
-    #giveBack(session, {token, label}) {
-        return session.release(this.#names, token, label && !session.wasReleased(this.#names[0], token) ? NOT_STARTED : '');
     }
 
     /**
@@ -293,10 +278,9 @@ export class Acquire {
      * The request opens its own session if it is given only a name and a TTL.
      * @param {Session | {name: string, ttl: string}} session @param {string} wait
      */
-    #request(session, wait, isWithdrawal = false) {
+    #request(session, wait) {
         const {shared, limit, lockDelay, metadata = {}} = this.#options;
-        // Other hosts would skip a label while a withdrawal holds its run.
-        const wish = {mode: shared ? 'shared' : undefined, limit, ...(!isWithdrawal && this.#run)};
+        const wish = {mode: shared ? 'shared' : undefined, limit, ...this.#run};
         const body = session instanceof Session ? {session: session.id, metadata}
             : {session_name: session.name, lock_delay: lockDelay ? duration(lockDelay) : undefined, metadata};
         const leaveAfter = wait !== '0s' && session instanceof Session && this.#leaveAfter(session);
@@ -329,8 +313,9 @@ export class Acquire {
      */
     async #withdraw(session) {
         try {
-            const answer = await this.#context.members.call(this.#request(session, '0s', true), session.tidying());
-            await this.#giveBack(session, answer.json());
+            const answer = await this.#context.members.call(this.#request(session, '0s'), session.tidying());
+            const {token} = answer.json();
+            await session.release(this.#names, token, this.#job && !session.wasReleased(this.#job, token) ? NOT_STARTED : '');
         } catch (error) {
             if (!(error instanceof GavelError)) throw error;
         }

@@ -125,9 +125,8 @@ class Acquire:
             try:
                 if lock := await self._acquire_in(session):
                     return lock
-            except BaseException as error:
-                if not (isinstance(error, GavelError) and error.code == 'already-run'):
-                    await self._withdraw(session)
+            except BaseException:
+                await self._withdraw(session)
                 raise
             raise GavelError('session-not-found', f'session {session.id} has expired or was closed')
 
@@ -155,8 +154,8 @@ class Acquire:
                     pause = min(2 * pause, 1)
             else:
                 self._refusal = None
-                if self._is_left_over(session, grant):
-                    await self._give_back(session, grant)
+                if any(session.was_released(name, grant['token']) for name in self._names):
+                    await session.release(self._names, grant['token'])  # An earlier release may still arrive.
                     if self._left() > -LEAST_PATIENCE:
                         continue
                 elif lock := await self._take(session, grant):
@@ -197,17 +196,6 @@ class Acquire:
         """A stalled member may still execute an earlier try, which removes the session from the queue."""
         return self._try is not None and self._try.attempts > 1
 
-    def _is_left_over(self, session: Lease, grant: Grant) -> bool:
-        """A shared session may still have a hold whose release is on its way, or that an abandoned acquire
-        with another label has got."""
-        run, label = self._options.run or {}, grant.get('label')
-        return (bool(run) != bool(label) or run.get('once', label) != label
-                or any(session.was_released(name, grant['token']) for name in self._names))
-
-    async def _give_back(self, session: Lease, grant: Grant) -> None:
-        is_unused = 'label' in grant and not session.was_released(self._names[0], grant['token'])
-        await session.release(self._names, grant['token'], NOT_STARTED if is_unused else '')
-
     async def _take(self, session: Lease, grant: Grant) -> Hold | None:
         self._token = grant['token']
         return await session.adopt(lambda: Hold(session, self._names, grant, self._options),
@@ -243,14 +231,12 @@ class Acquire:
         is_brief = waiter.is_seated and self._context.directory.fingerprint
         return duration(session.tidying()[0]) if is_brief else None
 
-    def _request(self, session: Lease | None, wait: str, leave_after: str | None = None,
-                 is_withdrawal: bool = False) -> Request:
+    def _request(self, session: Lease | None, wait: str, leave_after: str | None = None) -> Request:
         """Without a session, the request opens one."""
         fields: dict[str, Any] = {'mode': 'shared'} if self._options.shared else {}
         if self._options.limit is not None:
             fields['limit'] = self._options.limit
-        if not is_withdrawal:  # Other hosts would skip a label while a withdrawal holds its run.
-            fields |= self._options.run or {}
+        fields |= self._options.run or {}
         body: dict[str, Any] = {'metadata': self._options.metadata or {}}
         times = {'wait': wait}
         if leave_after:
@@ -272,8 +258,10 @@ class Acquire:
     async def _withdraw(self, session: Lease) -> None:
         """Leaves the queue with a try, because a delayed DELETE could release the next hold."""
         with contextlib.suppress(GavelError):
-            request = self._request(session, '0s', is_withdrawal=True)
-            await self._give_back(session, (await self._members.call(request, *session.tidying())).json())
+            answer = await self._members.call(self._request(session, '0s'), *session.tidying())
+            token = answer.json()['token']
+            is_unused = self._job and not session.was_released(self._job, token)
+            await session.release(self._names, token, NOT_STARTED if is_unused else '')
 
     def _left(self) -> float:
         return self._end - time.monotonic()

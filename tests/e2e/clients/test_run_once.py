@@ -41,17 +41,9 @@ def ways_to_acquire(setup: SharedSetup, driver: Driver) -> Iterator[tuple[str, d
     yield f'{setup.prefix}shared', {'session': 'shared'}
 
 
-def is_run_request(request: bytes) -> bool:
-    return b'"once"' in request
-
-
-def disturb_first_acquire(driver: Driver, fault: Fault) -> None:
-    faults = iter([fault])
-    driver.faults.choose = lambda request: next(faults, Fault.NONE) if is_run_request(request) else Fault.NONE
-
-
-def disturb_every_acquire(driver: Driver, fault: Fault) -> None:
-    driver.faults.choose = lambda request: fault if is_run_request(request) else Fault.NONE
+def disturb_acquires(driver: Driver, first: Fault, later: Fault | Rejection = Fault.NONE) -> None:
+    faults = iter([first])
+    driver.faults.choose = lambda request: next(faults, later) if b'"once"' in request else Fault.NONE
 
 
 def expect_an_unused_attempt(setup: SharedSetup, driver: Driver, name: str) -> None:
@@ -109,14 +101,18 @@ def test_a_lost_lock_interrupts_the_run(setup: SharedSetup) -> None:
     driver, name = setup.driver(), f'{setup.prefix}job'
     driver.hold(name, once='v1', ttl=30, hold_at_most=0.5)
     driver.take('lost')
-    assert driver.end() == 'lost' and runs(setup, name) == [('v1', 1, 'interrupted')]
+    assert driver.end() == 'lost'
+    # By default, the library stops the function.
+    driver.hold(name, once='v2', ttl=30, hold_at_most=0.5, on_lost='default', heeds=True)
+    assert driver.take('ended').get('error') == 'lost'
+    assert runs(setup, name) == [('v1', 1, 'interrupted'), ('v2', 1, 'interrupted')]
 
 
 @at_one_member
 def test_a_lost_grant_does_not_lose_the_run(setup: SharedSetup) -> None:
     driver = setup.driver()
     for name, options in ways_to_acquire(setup, driver):
-        disturb_first_acquire(driver, Fault.LOSE_RESPONSE)
+        disturb_acquires(driver, Fault.LOSE_RESPONSE)
         assert driver.hold(name, once='v1', **options)['attempt'] == 1 and driver.end() is None
         assert runs(setup, name) == [('v1', 1, 'succeeded')]
 
@@ -125,8 +121,7 @@ def test_a_lost_grant_does_not_lose_the_run(setup: SharedSetup) -> None:
 def test_a_cancelled_acquire_uses_no_attempt(setup: SharedSetup) -> None:
     driver = setup.driver()
     for name, options in ways_to_acquire(setup, driver):
-        # Only a retry tells the client which session its acquire has opened.
-        (disturb_first_acquire if name.endswith('at-once') else disturb_every_acquire)(driver, Fault.HANG)
+        disturb_acquires(driver, Fault.HANG)
         driver.send('hold', names=[name], once='v1', **options)
         await_that('the run is granted', lambda: runs(setup, name))
         assert driver.end('cancel') == 'cancelled'
@@ -136,7 +131,7 @@ def test_a_cancelled_acquire_uses_no_attempt(setup: SharedSetup) -> None:
 @at_one_member
 def test_an_acquire_that_times_out_uses_no_attempt(setup: SharedSetup) -> None:
     driver, name = setup.driver(), f'{setup.prefix}job'
-    disturb_every_acquire(driver, Fault.LOSE_RESPONSE)
+    disturb_acquires(driver, Fault.LOSE_RESPONSE, Fault.LOSE_RESPONSE)
     driver.send('hold', names=[name], once='v1', ttl=31, timeout=0)
     await_that('the run is granted', lambda: runs(setup, name))
     assert driver.take('ended').get('error') == 'unavailable'
@@ -162,19 +157,18 @@ def test_an_abandoned_acquire_that_is_executed_late_uses_no_attempt(setup: Share
     driver.ask('session', 'shared', ttl=6)
 
     def abandon(label: str) -> None:
-        disturb_every_acquire(driver, Fault.DELAY_REQUEST)
+        disturb_acquires(driver, Fault.DELAY_REQUEST, Rejection(409, 'lock-held'))
         driver.send('hold', names=[name], once=label, session='shared')
         await_that('the acquire is sent', lambda: driver.faults.held_back)
         assert driver.end('cancel') == 'cancelled'
         driver.faults.script()
-        del driver.faults.held_back[1:]
         driver.faults.deliver()
 
     abandon('v1')
     expect_an_unused_attempt(setup, driver, name)
     abandon('v2')
-    assert driver.hold(name, once='v3', session='shared')['label'] == 'v3' and driver.end() is None
-    assert runs(setup, name) == [('v3', 1, 'succeeded')]
+    assert driver.hold(name, once='v2', session='shared')['attempt'] == 1 and driver.end() is None
+    assert runs(setup, name) == [('v2', 1, 'succeeded')]
 
 
 @all_at_one_member
