@@ -90,6 +90,11 @@ Problem problem_for(const statemachine::LockRefused& outcome) {
             return problem(Code::already_waiting,
                            "the session is already waiting for " + outcome.lock +
                                " in another request; leave that queue first");
+        case Reason::run:
+            return problem(Code::mode_mismatch,
+                           "the session already holds or waits for " + outcome.lock +
+                               " with other values of once, every, offset or attempts; release it "
+                               "first");
         case Reason::held:
             break;
     }
@@ -154,10 +159,10 @@ Problem problem_for(const statemachine::RollBackRefused& outcome) {
                         "' has changed since the revision in if_as_at; nothing was done",
                     key_member};
         case Reason::ephemeral:
-            return {
-                Code::key_is_ephemeral,
-                "'" + outcome.key + "' is or was an ephemeral key, which a rollback cannot change",
-                key_member};
+            return {Code::key_is_ephemeral,
+                    "'" + outcome.key +
+                        "' has or had a session or a TTL, so a rollback cannot change it",
+                    key_member};
         case Reason::unmatched:
             return {Code::key_not_found,
                     "the exception '" + outcome.key + "' matches no key of the rollback"};
@@ -180,6 +185,7 @@ Problem problem_for(const statemachine::LimitReached& outcome) {
         What what{};
         std::string_view name{};
         std::string_view subject{};
+        std::string_view advice{};
     };
     static constexpr auto limits = std::to_array<Limit>({
         {What::sessions, "sessions", "sessions"},
@@ -199,7 +205,7 @@ Problem problem_for(const statemachine::LimitReached& outcome) {
         {What::own_sessions, "identity_sessions", "sessions"},
         {What::own_idempotency_keys, "identity_idempotency_keys", "idempotency keys"},
         {What::own_waits, "identity_waits", "pending lock requests"},
-        {What::own_locks, "identity_locks", "held locks"},
+        {What::own_locks, "identity_locks", "held locks or jobs"},
         {What::own_lock_bytes, "identity_lock_bytes",
          "the size of the names and metadata of sessions and locks"},
         {What::own_lock_delays, "identity_lock_delays", "lock-delays"},
@@ -210,7 +216,7 @@ Problem problem_for(const statemachine::LimitReached& outcome) {
         {What::tagged_bytes, "tagged_bytes", "the total size of all tags"},
         {What::staged_bytes, "staged_bytes", "the total size of the applies in progress"},
         {What::staged_time, "staged_time", "the duration of one apply"},
-        {What::jobs, "jobs", "jobs"},
+        {What::jobs, "jobs", "jobs", "; forget retired jobs"},
     });
     static_assert(is_last_enumerator<static_cast<What>(limits.size() - 1)>,
                   "every limit has its row");
@@ -222,7 +228,7 @@ Problem problem_for(const statemachine::LimitReached& outcome) {
     return {is_storage ? Code::storage_limit_reached : Code::limit_reached,
             limit.name.starts_with("identity_")
                 ? "the caller's identity has reached its limit on " + subject
-                : "the limit on " + subject + " has been reached",
+                : "the limit on " + subject + " has been reached" + std::string(limit.advice),
             members_of(JsonWriter().text("limit", limit.name))};
 }
 

@@ -27,9 +27,9 @@ TEST(Duration, MayBeASumAsOnTheCommandLine) {
 
 TEST(Duration, IsRefusedWhenItIsAnythingElse) {
     for (const auto* text :
-         {"",     "s",     "15",      "15 s",         " 15s",        "15s ", "-1s",
-          "+1s",  "1.s",   ".5s",     "1.2345s",      "0.5ms",       "1d",   "1e3s",
-          "0x1s", "1001h", "1000.1h", "99999999999s", "9999999999h", "1m30", "1S"}) {
+         {"",     "s",      "15",       "15 s",         " 15s",        "15s ", "-1s",
+          "+1s",  "1.s",    ".5s",      "1.2345s",      "0.5ms",       "1d",   "1e3s",
+          "0x1s", "10001h", "10000.1h", "99999999999s", "9999999999h", "1m30", "1S"}) {
         EXPECT_EQ(parse_duration(text), std::nullopt) << text;
     }
 }
