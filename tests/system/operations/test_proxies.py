@@ -120,6 +120,12 @@ def load_through(port: int) -> Iterator[Callable[[], None]]:
     print(f'{len(rounds) * 10} requests')
 
 
+def key_reads_of(member: Member) -> int:
+    """gavel_reads_total would also count the scrapes themselves."""
+    series = r'^gavel_http_requests_total\{method="GET",route="/v1/config/.* (\d+)$'
+    return sum(map(int, re.findall(series, member.ask('GET', '/metrics').body.decode(), re.M)))
+
+
 @pytest.mark.campaign
 def test_no_request_fails_with_the_documented_settings(run: Run) -> None:
     for program in ('nginx', 'haproxy'):
@@ -135,9 +141,9 @@ def test_no_request_fails_with_the_documented_settings(run: Run) -> None:
                         await_progress()
                         cluster.start()
                         # haproxy takes the member back with its next check.
-                        served = [each.metric('gavel_reads_total') for each in cluster.members]
+                        served = [key_reads_of(each) for each in cluster.members]
                         await_that('all get requests', lambda: all(
-                            each.metric('gavel_reads_total') > before + 5
+                            key_reads_of(each) > before + 5
                             for each, before in zip(cluster.members, served)))
                 assert ask(connect(port), 'PUT', '/v1/config/large', bytes(1 << 20)).ok
 
