@@ -1,5 +1,7 @@
 """Implements the blocking client."""
+import asyncio
 import functools
+import inspect
 import math
 import os
 import threading
@@ -10,7 +12,7 @@ from .acquiring import Acquire
 from .arguments import OMITTED, Point, given
 from .block import enclosing_holds
 from .cache import Cache
-from .callbacks import Dispatcher, call_fully, call_safely, validate_callbacks
+from .callbacks import Dispatcher, call_safely, validate_callbacks
 from .clock import Clock, clock_of_sleep
 from .config import Applied, Entry, KeyChange, LockInfo, Outcome, Reset, Revision, Tag
 from .context import Context
@@ -131,7 +133,9 @@ class Gavel:
                             Stop(stop)):
             with Lock(hold) as lock:
                 hold.result = FAILED
-                call_fully(function, lock)
+                # A further frame of this package, as that of call_fully(), would keep LockLost out.
+                if inspect.iscoroutine(result := function(lock)):
+                    asyncio.run(result)
                 hold.result = SUCCEEDED
         return hold is not None
 
