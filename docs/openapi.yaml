@@ -1319,7 +1319,7 @@ paths:
       x-needs: '`read` on the whole prefix. Without `history`, only deletions since `read` was granted are listed.'
       summary: List the deleted keys that the history remembers.
       description: >-
-        To restore a key, roll it back to the revision before its deletion. Ephemeral keys are left out.
+        To restore a key, roll it back to the revision before its deletion. Ephemeral keys and keys with a TTL are left out.
       parameters:
         - $ref: '#/components/parameters/KeyPrefix'
         - $ref: '#/components/parameters/Consistency'
@@ -4842,7 +4842,6 @@ components:
         identity: {$ref: '#/components/schemas/ByIdentity'}
         author: {type: string}
         reason: {type: string}
-        expired: {$ref: '#/components/schemas/Expired'}
     KeyHistory:
       type: object
       required: [key, revision, oldest_revision, changes]

@@ -276,7 +276,6 @@ Response deleted_response(const Call& call, const statemachine::DeletedKeyList& 
     for (const auto& deletion : list.deletions()) {
         json.open('{').text("key", deletion->key).number("revision", deletion->revision);
         write_origin(json, deletion->at, *deletion);
-        if (deletion->is_expiry) json.flag("expired", true);
         json.close('}');
     }
     return end_page(json, call, list.has_more() ? place_of_name(list.deletions().back()->key) : "");

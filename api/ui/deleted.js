@@ -19,8 +19,8 @@ export const deletedColumns = [['Key', '', (each) => each.key], ['Deleted', 'num
 
 /** @param {DeletedKey} item @param {string} folder This part of the name is omitted. */
 export const deletedCells = (item, folder) => [
-    h('td', null, h('a', {class: 'name', href: hrefTo('config', item.key)}, abbreviate(item.key.slice(folder.length))), h('span', {class: 'narrow line'}, item.expired ? 'expired' : authorAndReason(item))),
-    h('td', {class: 'number date'}, formatTime(item.time)), h('td', {class: 'wide line'}, authorLabel(item)), h('td', {class: 'wide line'}, item.expired ? 'expired' : h('bdi', null, item.reason))];
+    h('td', null, h('a', {class: 'name', href: hrefTo('config', item.key)}, abbreviate(item.key.slice(folder.length))), h('span', {class: 'narrow line'}, authorAndReason(item))),
+    h('td', {class: 'number date'}, formatTime(item.time)), h('td', {class: 'wide line'}, authorLabel(item)), h('td', {class: 'wide line'}, h('bdi', null, item.reason))];
 
 /** @param {Place} place */
 const prefixAt = (place) => folderAt(place) + (place.query.get('prefix') ?? '');
@@ -39,7 +39,7 @@ function listing(place, {keys, next_cursor, isPartial}, mayReadHistory) {
         rows.length === 0 ? h('p', null, `No deleted keys${prefix ? ' have this prefix' : ''}.`, searchLink(prefix))
             : table(rows.map(({key, item, isDeleted}) => h('tr', {'data-key': key, class: isDeleted && 'gone'}, deletedCells(item, folder)))),
         h('p', {class: 'below'}, next_cursor && [h('a', {href: hrefTo('deleted', folder, {prefix, cursor: next_cursor})}, 'Next page'), ' · '],
-            rows.length > 0 && 'Open a key to see its last value and to restore it. ', 'A deleted key is listed for as long as its history is retained.')];
+            rows.length > 0 && 'Open a key to see its last value and to restore it. ', 'A deleted key is listed for as long as its history is retained, unless it was ephemeral or had a TTL.')];
 }
 
 /** @type {View<{list: DeletedList | Problem | null, mayReadHistory: boolean}>} */

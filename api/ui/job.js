@@ -62,7 +62,8 @@ function runRow({key, item, isLive}) {
 /** @param {Job} job @param {boolean} mayBreak @param {boolean} isFirstPage */
 export function jobSection(job, mayBreak, isFirstPage) {
     const {rows, button} = stableList('runs', job.runs, (each) => String(each.token), {keepsRows: true, growsFreely: true});
-    const causes = [job.overdue && 'No run has succeeded for more than 1.5 periods.', job.failures > 0 && `${pluralise(job.failures, 'run')} in a row did not succeed.`];
+    const causes = [job.overdue && 'No run has succeeded for more than 1.5 periods.',
+        job.failures > 0 && `${job.failures > 1 ? `${pluralise(job.failures, 'run')} in a row` : 'The last finished run'} did not succeed.`];
     return h('section', {'aria-label': 'Job'}, subtitle('Job'),
         definitionList([
             ['Status', [jobStatus(job), isInTrouble(job) && `. ${causes.filter(Boolean).join(' ')}`]],

@@ -44,7 +44,7 @@
  * @typedef {Note & {revision: number, time: string, puts: number, deletes: number, changes: KeyChange[], expired?: boolean}} LogEntry
  * @typedef {Page & {complete: boolean, complete_from: number, revisions: LogEntry[]}} Log
  * @typedef {Note & {name: string, prefix: string, revision: number, keys: number, bytes: number, time: string}} Tag
- * @typedef {Note & {key: string, revision: number, time: string, expired?: boolean}} DeletedKey
+ * @typedef {Note & {key: string, revision: number, time: string}} DeletedKey
  * @typedef {Note & {event: string, revision: number, time?: string, key?: string, version?: number,
  *     lock?: string, token?: number, session?: string, comment?: string, name?: string, change?: string, expired?: boolean}} Change
  */

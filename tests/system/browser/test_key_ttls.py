@@ -1,7 +1,6 @@
 """Tests how the web UI shows and preserves the TTLs of keys (docs/web-ui.md)."""
 import re
 
-from support.asking import await_that
 from support.cluster import Cluster
 from support.member import Member
 from support.run import Run
@@ -63,8 +62,7 @@ def test_an_expiry_is_not_shown_as_a_deletion(run: Run) -> None:
         tab.press('Discard')
         tab.press('Discard changes')
         tab.sees('This key expired at', 'Cannot restore it: It had a TTL.')
+        tab.press('2 new')
         assert 'expired' in tab.text('.versions li')
         tab.go('', 'app/flag expired')
         tab.go('history/app/', '1 key expired')
-        tab.go('deleted/app/', '1 deleted key')
-        await_that('the list says why', lambda: 'expired' in tab.text('tbody'))

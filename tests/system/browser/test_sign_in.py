@@ -112,16 +112,17 @@ def test_a_view_says_when_rights_hide_a_part_of_it(run: Run) -> None:
                                  {'locks': 'deploy/', 'allow': ['read', 'acquire']})
         for name in ('deploy/web', 'cron/web'):
             cluster.root.call('PUT', f'config/{name}', 'hello')
-            cluster.root.call('PUT', f'locks/{name}?ttl=10m')
+            cluster.root.call('PUT', f'locks/{name}?ttl=10m', {'once': 'today'})
         tab.go('', 'Authentication required')
         sign_in(tab, deployer.token)
         tab.sees('No locks that you may read have waiters.')
-        assert len(tab.texts('.partial')) == 2
+        assert len(tab.texts('.partial')) == 3
         tab.check_layout('partial')
         for place, words, notices in (('locks', '1 lock', 1), ('locks?prefix=deploy/', '1 lock', 0),
                                       ('config', '1 name', 1), ('config/deploy/', '1 name', 0),
                                       ('sessions', 'You have no sessions', 1),
-                                      ('find/web', '1 matching key', 3)):
+                                      ('jobs', '1 job', 1), ('locks/deploy/web', 'Cannot forget the job', 0),
+                                      ('find/web', '1 matching key', 4)):
             tab.go('members', 'no read permission on members')
             tab.go(place, words)
             assert len(tab.texts('.partial')) == notices and 'cron' not in tab.text(), place
