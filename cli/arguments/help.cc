@@ -99,8 +99,7 @@ constexpr std::string_view hint_to_list = "to read all keys with a prefix, use '
 constexpr std::string_view hint_to_remove =
     "to remove all keys under a tree, use 'gavel rm -r TREE/'";
 constexpr std::string_view hint_to_expire =
-    "keys expire with a session: create one with 'gavel session new --ttl DURATION' and pass its "
-    "ID to --session";
+    "use --ttl DURATION for a key that expires, or --session for one that ends with a session";
 
 constexpr std::array option_hints{
     Hint{"get", "--prefix", hint_to_list},
@@ -111,7 +110,6 @@ constexpr std::array option_hints{
     Hint{"rm", "--recurse", hint_to_remove},
     Hint{"ls", "--prefix", "the argument is already a prefix, so omit --prefix"},
     Hint{"watch", "--prefix", "the argument is already a prefix, so omit --prefix"},
-    Hint{"put", "--ttl", hint_to_expire},
     Hint{"put", "--lease", hint_to_expire},
 };
 

@@ -51,6 +51,9 @@ void validate_run_options(const RunOptions& options) {
     if (options.label.size() > label_bytes_max)
         throw UsageError{"--once: a label has at most " + std::to_string(label_bytes_max) +
                          " bytes"};
+    // After an unquoted variable that is not set, the next option would be the label for ever.
+    if (options.label.starts_with("--"))
+        throw UsageError{"--once: the label is missing before " + options.label};
     if (options.attempts && !options.is_run())
         throw UsageError{"--attempts requires --once or --every"};
     if (options.attempts > attempts_max)

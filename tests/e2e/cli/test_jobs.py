@@ -58,7 +58,7 @@ def test_options_that_do_not_fit_are_usage_errors(run: Run) -> None:
                         ['--once=a', '--shared'], ['--every=1h', '--limit=2'], ['--attempts=2'],
                         ['--once=a', '--attempts=0'], ['--once=a', '--attempts=17'], ['--every=1500ms'],
                         ['--once=a', '--offset=1h'], ['--every=1h', '--offset=1h'], ['--hold-at-most=0s'],
-                        ['--once='], ['--once']):
+                        ['--once='], ['--once'], ['--once', '--no-wait']):
             code, printed = user.run('gavel', 'lock', 'job', *options, '--', 'touch', 'ran')
             assert code == 2 and b'--' in printed and not (user.folder / 'ran').exists(), options
 

@@ -40,7 +40,7 @@ TEST(Completion, KnowsCommandsOptionsAndChoices) {
     EXPECT_THAT(words_at({"playg"}), ElementsAre("playground"));
     EXPECT_THAT(words_at({""}), Contains("completion"));
     EXPECT_THAT(words_at({"-o", "json", "session", "k"}), ElementsAre("keep"));
-    EXPECT_THAT(words_at({"lock", "a", "--on"}), ElementsAre("--on-lost"));
+    EXPECT_THAT(words_at({"lock", "a", "--on-"}), ElementsAre("--on-lost"));
     EXPECT_THAT(words_at({"lock", "a", "--on-lost", ""}), ElementsAre("term", "kill", "none"));
     EXPECT_THAT(words_at({"lock", "a", "--on-lost=k"}), ElementsAre("kill"));
     EXPECT_EQ(completed_at({"lock", "a", "--on-lost=k"}).prefix, "--on-lost=");

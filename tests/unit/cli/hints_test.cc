@@ -31,8 +31,8 @@ TEST(Hints, NameTheEquivalentOfAnotherToolsCommandOrOption) {
         {{"snapshot", "save", "a"}, "'gavel backup FILE'"},
         {{"get", "app", "--prefix"}, "'gavel ls PREFIX'"},
         {{"del", "app", "--prefix"}, "'gavel rm -r TREE/'"},
-        {{"put", "k", "v", "--ttl", "10s"}, "arguments: --ttl 10s; keys expire with a session"},
-        {{"put", "k", "v", "--ttl=10s"}, "'gavel session new --ttl"}};
+        {{"put", "k", "v", "--lease", "7"}, "arguments: --lease 7; use --ttl"},
+        {{"put", "k", "v", "--lease=7"}, "or --session"}};
     FakeServer server([](const FakeRequest&) { return FakeReply{}; });
     for (const auto& [words, hint] : cases) {
         const auto ran = run(words, {server.endpoint()});
