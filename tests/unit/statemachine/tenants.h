@@ -28,7 +28,7 @@ protected:
     }
 
     Applied run(const Caller& caller, Command command, const std::string& key = {}) {
-        Entry entry{.stamp = 1,
+        Entry entry{.stamp = date,
                     .command = std::move(command),
                     .reading = Reading{1, clock},
                     .caller = caller};
@@ -86,6 +86,7 @@ protected:
 
     const Caller socket{.by = Caller::By::socket};
     Driver driver;
+    TimeMs date = 1;
     DurationMs clock = 1;
     TokenId tokens = 0;
 };
