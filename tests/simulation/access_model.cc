@@ -4,6 +4,7 @@
 #include <iterator>
 #include <variant>
 
+#include "statemachine/access/access_state.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {
@@ -416,7 +417,7 @@ void AccessModel::record_issuer(const std::string& name, const Issuer* issuer) {
     std::erase_if(tables.tokens, [&](const auto& token) { return token.second.issuer == name; });
 }
 
-// The workload never reaches the time or the number at which idle people are removed.
+// The workload never reaches the number at which idle people are removed.
 void AccessModel::withdraw_grants(const Issuer& before, const Issuer* after) {
     Tables& tables = amend();
     const bool keeps_people = after != nullptr && before.issuer == after->issuer &&
@@ -567,8 +568,14 @@ void AccessModel::expire_tokens() {
     const auto is_over = [this](const auto& token) {
         return token.second.ends_at != 0 && token.second.ends_at <= machine_.globals().elapsed;
     };
-    if (std::ranges::none_of(tables().tokens, is_over)) return;
-    reached_.count("token expired", std::erase_if(amend().tokens, is_over));
+    if (std::ranges::any_of(tables().tokens, is_over))
+        reached_.count("token expired", std::erase_if(amend().tokens, is_over));
+    // The model does not predict when an idle person is removed.
+    for (const auto& [name, person] : std::map(tables().people)) {
+        if (machine_.access()->rights_of_name(name) != nullptr) continue;
+        expect(!tables().has_credentials(name), "only a person without tokens expires");
+        amend().remove_identity(name);
+    }
 }
 
 void AccessModel::record_ownership(const Entry& entry, const Outcome& outcome) {

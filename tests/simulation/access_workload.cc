@@ -86,11 +86,13 @@ void AccessWorkload::act_on_people(Member& member) {
     change.grants = {prng_.below(2)};
     const std::uint64_t age = prng_.below(3);
     change.issued_at = static_cast<TimeMs>(3 + world_.schedule().now() / second - age);
-    if (prng_.chance(25)) {
-        const WithdrawPerson withdrawal{change.origin, change.issuer_revision, change.issued_at};
-        return submit(member, ChangeAccess{withdrawal}, {});
-    }
     submit(member, ChangeAccess{change}, {});
+    if (!prng_.chance(30)) return;
+    const TimeMs issued_at = change.issued_at + 1 - static_cast<TimeMs>(prng_.below(3));
+    const WithdrawPerson withdrawal{change.origin, change.issuer_revision, issued_at};
+    world_.schedule().after(prng_.below(500 * millisecond), [this, &member, withdrawal] {
+        if (member.is_up()) submit(member, ChangeAccess{withdrawal}, {});
+    });
 }
 
 void AccessWorkload::act_on_credentials(Member& member) {
