@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -14,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -160,13 +158,14 @@ final class CacheFile {
         String[] lines;
         // After an edit, the first document may have several lines.
         try (JsonParser parser = Json.MAPPER.createParser(text)) {
-            first = Objects.requireNonNullElse(Json.MAPPER.readTree(parser), MissingNode.getInstance());
+            first = Json.MAPPER.readTree(parser);
             lines = text.substring((int) parser.getCurrentLocation().getCharOffset()).split("\n", -1);
         } catch (IOException e) {
             throw new GavelException("bad-file", "it is not valid JSON");
         }
-        require(first.path("format").asInt() == FORMAT && prefix.equals(first.path("prefix").textValue())
-                && lines[0].isBlank(), "it is not a cache file of format " + FORMAT + " for this prefix");
+        require(first != null && first.path("format").asInt() == FORMAT && lines[0].isBlank()
+                && prefix.equals(first.path("prefix").textValue()),
+                "it is not a cache file of format " + FORMAT + " for this prefix");
         TreeMap<String, Entry> entries = new TreeMap<>();
         long revision = apply(first, prefix, entries);
         for (int at = 1; at < lines.length - 1; at++) {

@@ -1,8 +1,8 @@
 package gavel;
 
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -14,10 +14,12 @@ import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The blocks of a PEM file. */
 record Pem(Path file, List<Block> blocks) {
@@ -119,9 +121,19 @@ record Pem(Path file, List<Block> blocks) {
     /** Java reads only PKCS #8, which is a traditional key after the algorithm with which a public key begins. */
     private static byte[] asPkcs8(byte[] key, byte[] publicKey) {
         int at = 2 + (publicKey[1] < 0 ? publicKey[1] & 0x7f : 0);
-        int algorithmSize = 2 + (publicKey[at + 1] & 0x7f);
-        int size = 3 + algorithmSize + 4 + key.length;
-        return ByteBuffer.allocate(4 + size).putShort((short) 0x3082).putShort((short) size).put(new byte[] {2, 1, 0})
-                .put(publicKey, at, algorithmSize).putShort((short) 0x0482).putShort((short) key.length).put(key).array();
+        byte[] algorithm = Arrays.copyOfRange(publicKey, at, at + 2 + (publicKey[at + 1] & 0x7f));
+        return der(0x30, new byte[] {2, 1, 0}, algorithm, der(0x04, key));
+    }
+
+    /** Encodes an element of less than 64 KiB. */
+    private static byte[] der(int tag, byte[]... parts) {
+        int size = Stream.of(parts).mapToInt(part -> part.length).sum();
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.write(tag);
+        out.writeBytes(size < 0x80 ? new byte[0] : size < 0x100 ? new byte[] {(byte) 0x81}
+                : new byte[] {(byte) 0x82, (byte) (size >> 8)});
+        out.write(size);
+        Stream.of(parts).forEach(out::writeBytes);
+        return out.toByteArray();
     }
 }
