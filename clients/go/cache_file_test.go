@@ -6,6 +6,7 @@ import (
 	"os"
 	"reflect"
 	"testing"
+	"time"
 )
 
 func TestACacheFileIsAppendedToUntilItMustBeReplaced(t *testing.T) {
@@ -15,7 +16,8 @@ func TestACacheFileIsAppendedToUntilItMustBeReplaced(t *testing.T) {
 		t.Helper()
 		change := Change{Key: key}
 		if value != nil {
-			change.Entry = &Entry{Key: key, Value: value, Revision: contents.revision + 1}
+			ttl := time.Duration(contents.revision) * 1118 * time.Millisecond // The first key has none.
+			change.Entry = &Entry{Key: key, Value: value, Revision: contents.revision + 1, TTL: ttl}
 		}
 		contents = contents.with(Update{Revision: contents.revision + 1, Changes: []Change{change}})
 		f.save(background, func() Snapshot { return contents })
@@ -39,4 +41,13 @@ func TestACacheFileIsAppendedToUntilItMustBeReplaced(t *testing.T) {
 	expect("another file", 1, "a", []byte("4"))
 	os.Truncate(f.path, 0)
 	expect("another size", 1, "a", []byte("5"))
+}
+
+func TestACacheFileWithAnInvalidTTLIsRejected(t *testing.T) {
+	for ttl, isValid := range map[string]bool{`"3600.0s"`: true, `null`: true, `"soon"`: false, `60`: false} {
+		text := `{"format":1,"prefix":"","revision":1,"entries":[{"key":"a","value":"","ttl":` + ttl + "}]}\n"
+		if _, err := parseCacheFile([]byte(text), ""); (err == nil) != isValid {
+			t.Error(ttl, err)
+		}
+	}
 }

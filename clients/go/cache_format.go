@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -20,26 +21,40 @@ const (
 // Every library begins the file like this, so a corrupt one can still be recognised.
 var cacheFileHead = regexp.MustCompile(`^\{\s*"format":\s*\d+,\s*"prefix":\s*("(?:[^"\\]|\\.)*"),\s*"revision":`)
 
+// A savedEntry has its TTL in the form of the HTTP API, such as "90.5s".
+type savedEntry struct {
+	*Entry
+	TTL string `json:"ttl,omitempty"`
+}
+
+func newSavedEntry(entry *Entry) savedEntry {
+	saved := savedEntry{Entry: entry}
+	if entry.TTL != 0 {
+		saved.TTL = strconv.FormatFloat(float64(entry.TTL.Milliseconds())/1000, 'f', -1, 64) + "s"
+	}
+	return saved
+}
+
 func encodeFirstLine(contents Snapshot, prefix string) []byte {
-	entries := make([]*Entry, 0, contents.Len())
-	contents.root.forEach(func(entry *Entry) { entries = append(entries, entry) })
+	entries := make([]savedEntry, 0, contents.Len())
+	contents.root.forEach(func(entry *Entry) { entries = append(entries, newSavedEntry(entry)) })
 	return encodeLine(struct {
-		Format   int      `json:"format"`
-		Prefix   string   `json:"prefix"`
-		Revision int64    `json:"revision"`
-		Entries  []*Entry `json:"entries"`
+		Format   int          `json:"format"`
+		Prefix   string       `json:"prefix"`
+		Revision int64        `json:"revision"`
+		Entries  []savedEntry `json:"entries"`
 	}{cacheFileFormat, prefix, contents.revision, entries})
 }
 
 func encodeChanges(old, current Snapshot) []byte {
 	line := struct {
-		Revision int64    `json:"revision"`
-		Entries  []*Entry `json:"entries"`
-		Deleted  []string `json:"deleted"`
-	}{current.revision, []*Entry{}, []string{}}
+		Revision int64        `json:"revision"`
+		Entries  []savedEntry `json:"entries"`
+		Deleted  []string     `json:"deleted"`
+	}{current.revision, []savedEntry{}, []string{}}
 	for _, change := range changesBetween(old.root, current.root) {
 		if change.Entry != nil {
-			line.Entries = append(line.Entries, change.Entry)
+			line.Entries = append(line.Entries, newSavedEntry(change.Entry))
 		} else {
 			line.Deleted = append(line.Deleted, change.Key)
 		}

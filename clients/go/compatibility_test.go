@@ -9,9 +9,7 @@ import (
 // would break them.
 var (
 	_ = Settings{nil, "", "", "", "", nil, nil}
-	_ = Entry{"", nil, "", 0, 0}
 	_ = Update{"", 0, nil, ""}
-	_ = Change{"", nil} == Change{}
 	_ = Outcome{false, 0, nil}
 	_ = Transaction{nil, nil, nil}
 

@@ -15,6 +15,11 @@ func (j *jsonReader) entryField(name []byte, into *Entry, likelyType string) {
 		into.Revision = j.integer()
 	case "version":
 		into.Version = j.integer()
+	case "ttl":
+		var err error
+		if into.TTL, err = parseKeyTTL(j.string()); err != nil {
+			j.fail()
+		}
 	default:
 		j.skip()
 	}
@@ -156,5 +161,5 @@ func (j *jsonReader) read() Change {
 	if !exists {
 		return Change{Key: entry.Key}
 	}
-	return Change{entry.Key, entry}
+	return Change{Key: entry.Key, Entry: entry}
 }

@@ -21,6 +21,8 @@ type Entry struct {
 	ContentType string `json:"content_type"`
 	Revision    int64  `json:"revision"`
 	Version     int64  `json:"version"`
+	// TTL is what the last put has set with ExpireAfter, not the remaining time. It is 0 for other keys.
+	TTL time.Duration `json:"-"`
 }
 
 func (e Entry) clone() *Entry {
@@ -114,24 +116,20 @@ func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
 	return entryOf(key, got)
 }
 
-// KeyTTL returns the TTL that the last put of a key has set, or 0. It returns ErrNotFound if the key does not exist.
-func (c *Client) KeyTTL(ctx context.Context, key string) (time.Duration, error) {
-	var metadata struct{ TTL string }
-	r := newRequest("GET", "/v1/config/"+quote(key)+"?meta=true")
-	if err := c.members.callJSON(ctx, r, usualPatience, usualAttempt, &metadata); err != nil {
-		return 0, err
-	}
-	return time.ParseDuration(either(metadata.TTL, "0"))
-}
-
 func entryOf(key string, got *response) (Entry, error) {
 	revision, badRevision := strconv.ParseInt(strings.Trim(got.header.Get("ETag"), `W/"`), 10, 64)
 	version, badVersion := strconv.ParseInt(got.header.Get("Gavel-Version"), 10, 64)
 	if badRevision != nil || badVersion != nil {
 		return Entry{}, failure(nil, "bad-answer", "the response for %s has no revision or version", key)
 	}
-	return Entry{key, got.body, got.header.Get("Content-Type"), revision, version}, nil
+	ttl, err := parseKeyTTL(got.header.Get("Gavel-Ttl"))
+	if err != nil {
+		return Entry{}, failure(nil, "bad-answer", "the response for %s has an invalid TTL", key)
+	}
+	return Entry{key, got.body, got.header.Get("Content-Type"), revision, version, ttl}, nil
 }
+
+func parseKeyTTL(text string) (time.Duration, error) { return time.ParseDuration(either(text, "0")) }
 
 // Put stores a value and returns the revision. Like every write, it is applied at most once despite retries.
 // If the Guard is an election and the key is its name, the key stays tied to the leader's session.

@@ -38,7 +38,6 @@ type poller struct {
 // A delivery is the result of one poll, or of one wait for the feed.
 type delivery struct {
 	updates  []Update
-	events   []event // The updates were made from these, unless they are a snapshot.
 	position string
 	sent     stamp
 	// isCurrent means that the position covers every write that was completed before the time sent.
@@ -77,7 +76,7 @@ func (p *poller) deliver(n news, since string) delivery {
 	if n.hasContact {
 		p.onAttempt(nil, 0)
 	}
-	return delivery{updates: p.updatesOf(n.events, since), events: n.events, position: positionAt(n.revision, since),
+	return delivery{updates: p.updatesOf(n.events, since), position: positionAt(n.revision, since),
 		sent: n.confirmed, isCurrent: true}
 }
 
@@ -121,7 +120,7 @@ func (p *poller) pollOnce(ctx context.Context, since string, wait time.Duration)
 	if err != nil {
 		return delivery{}, err
 	}
-	return delivery{p.updatesOf(polled.events, polled.position), polled.events, polled.position, sent, !polled.hasMore, got.isPartial()}, nil
+	return delivery{p.updatesOf(polled.events, polled.position), polled.position, sent, !polled.hasMore, got.isPartial()}, nil
 }
 
 // snapshot returns all pages of the prefix as updates. It fetches them at once, because the cluster keeps their
@@ -140,7 +139,7 @@ func (p *poller) snapshot(ctx context.Context) (delivery, error) {
 				update.Changes = make([]Change, len(listed.entries))
 			}
 			for i, entry := range listed.entries {
-				update.Changes[i] = Change{entry.Key, entry}
+				update.Changes[i] = Change{Key: entry.Key, Entry: entry}
 			}
 			if listed.nextCursor == "" {
 				result.position = positionAt(listed.revision, result.position)
@@ -219,7 +218,7 @@ func (p *poller) updatesOf(events []event, position string) (updates []Update) {
 		if i == 0 || events[i-1].Revision != each.Revision {
 			updates = append(updates, Update{Revision: each.Revision, Position: positionAt(each.Revision, position)})
 		}
-		change := Change{Key: each.Key}
+		change := Change{Key: each.Key, Expired: each.isExpiry}
 		if each.isPut {
 			if change.Entry = each.Entry; each.isShared && !p.isForCache {
 				change.Entry = each.clone()

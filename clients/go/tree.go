@@ -192,7 +192,7 @@ func changesBetween(oldRoot, root *node) (changes []Change) {
 			}
 		case len(old) == 0 || current.top().key < old.top().key:
 			if now := current.step(); now != nil {
-				changes = append(changes, Change{now.Key, now})
+				changes = append(changes, Change{Key: now.Key, Entry: now})
 			}
 		case old.top() == current.top():
 			old, current = old[:len(old)-1], current[:len(current)-1]
@@ -202,8 +202,9 @@ func changesBetween(oldRoot, root *node) (changes []Change) {
 			current.step()
 		default:
 			then, now := old.step(), current.step()
-			if then.Revision != now.Revision || then.ContentType != now.ContentType || !bytes.Equal(then.Value, now.Value) {
-				changes = append(changes, Change{now.Key, now})
+			if then.Revision != now.Revision || then.ContentType != now.ContentType || then.TTL != now.TTL ||
+				!bytes.Equal(then.Value, now.Value) {
+				changes = append(changes, Change{Key: now.Key, Entry: now})
 			}
 		}
 	}

@@ -13,7 +13,7 @@ type model map[string]*Entry
 func (m model) changesSince(old model) (changes []Change) {
 	for key, entry := range m {
 		if old[key] != entry {
-			changes = append(changes, Change{key, entry})
+			changes = append(changes, Change{Key: key, Entry: entry})
 		}
 	}
 	for key := range old {

@@ -20,6 +20,8 @@ type Update struct {
 type Change struct {
 	Key   string
 	Entry *Entry
+	// Expired means that the key was deleted because its TTL ended.
+	Expired bool
 }
 
 // Watch iterates over a snapshot of the keys with a prefix, and then over each change exactly once,
@@ -42,23 +44,17 @@ func OnContact(report func(connected bool, err error)) WatchOption {
 	return func(c *contact) { c.report = report }
 }
 
-// OnExpired sets a function that is called for each key that is deleted because its TTL has ended. It runs on the
-// goroutine that iterates, just before the Update with that deletion.
-func OnExpired(report func(key string)) WatchOption {
-	return func(c *contact) { c.reportExpiry = report }
-}
-
 // WatchWithOptions is Watch with options.
 func (c *Client) WatchWithOptions(ctx context.Context, prefix, since string, options ...WatchOption) func(yield func(Update, error) bool) {
 	return func(yield func(Update, error) bool) {
-		contact := c.newContact(prefix, options)
-		if err := watch(ctx, c.newPoller(filter{name: prefix}, contact.record), since, contact.reportExpiry, yield); err != nil {
+		p := c.newPoller(filter{name: prefix}, c.newContact(prefix, options).record)
+		if err := watch(ctx, p, since, yield); err != nil {
 			yield(Update{}, err)
 		}
 	}
 }
 
-func watch(ctx context.Context, p *poller, position string, reportExpiry func(string), yield func(Update, error) bool) error {
+func watch(ctx context.Context, p *poller, position string, yield func(Update, error) bool) error {
 	defer p.close()
 	err := p.reach(ctx)
 	for reason := "start"; err == nil; {
@@ -73,11 +69,6 @@ func watch(ctx context.Context, p *poller, position string, reportExpiry func(st
 		} else if err == nil {
 			position = next.position
 			for _, update := range next.updates {
-				for ; len(next.events) > 0 && next.events[0].Revision == update.Revision; next.events = next.events[1:] {
-					if next.events[0].isExpiry && reportExpiry != nil {
-						reportExpiry(next.events[0].Key)
-					}
-				}
 				if !yield(update, nil) {
 					return nil
 				}
@@ -96,8 +87,6 @@ type contact struct {
 	name   string
 	report func(connected bool, err error)
 	isLost bool
-
-	reportExpiry func(key string)
 }
 
 func (c *Client) newContact(name string, options []WatchOption) *contact {

@@ -41,7 +41,7 @@ observe: name                                           leader: entry?. ended: e
 register: key, value, ttl                               registered: registered, at first true. ended: error?
 update: registration (its id), value                    done: error?
 registered: registration                                done: registered
-get: key, at?, reads_ttl? (Go then also calls KeyTTL)   done: entry?
+get: key, at?                                           done: entry?
 put: key, value, content_type?, if_revision?,           done: revision or error
   session?, ttl?
 delete: key, if_revision?, recursive?                   done: existed or error

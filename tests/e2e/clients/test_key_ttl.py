@@ -7,9 +7,6 @@ from e2e.clients.driver import CLIENTS, Driver, SharedSetup, all_at_one_member, 
 
 LEVEL_OF_0_3_0 = 8
 MONTH = 30 * 86_400
-# Go's Entry and Change cannot get new fields. Its driver reports a TTL only for `get`, and an expiry only
-# in a watch.
-WITHOUT_FIELDS = ('go',)
 
 
 def take_deletion(driver: Driver, event: str, id: str) -> dict[str, Any]:
@@ -26,7 +23,7 @@ def test_each_put_sets_the_ttl(setup: SharedSetup) -> None:
         assert 'error' not in driver.ask('put', key=key, value=b64(b'a'), **options)
         assert setup.metadata(key).get('ttl') == shown
         if setup.language != 'cli':
-            assert driver.ask('get', key=key, reads_ttl=True)['entry'].get('ttl') == options.get('ttl')
+            assert driver.ask('get', key=key)['entry'].get('ttl') == options.get('ttl')
     assert 'error' in driver.ask('put', key=key, value=b64(b'a'), ttl=0)
 
 
@@ -36,8 +33,7 @@ def test_a_transaction_sets_a_ttl(setup: SharedSetup) -> None:
     setup.write({key: 'old'})
     entry = driver.ask('swap', key=key, old=b64(b'old'), new=b64(b'new'), ttl=600)['entry']
     assert setup.metadata(key)['ttl'] == '600s'
-    if setup.language not in WITHOUT_FIELDS:
-        assert entry['ttl'] == 600 and driver.ask('entries', prefix=setup.prefix)['entries'] == [entry]
+    assert entry['ttl'] == 600 and driver.ask('entries', prefix=setup.prefix)['entries'] == [entry]
 
 
 @at_one_member
@@ -64,20 +60,18 @@ def test_a_watch_tells_an_expiry_from_a_deletion(setup: SharedSetup) -> None:
 @at_one_member
 def test_a_cache_and_its_file_keep_keys_with_a_ttl(setup: SharedSetup) -> None:
     driver, file = setup.driver(), setup.cluster.folder / f'{setup.language}.json'
-    has_fields = setup.language not in WITHOUT_FIELDS
     loaded, added, brief = (f'{setup.prefix}{each}' for each in ('a', 'b', 'c'))
     setup.ask('PUT', f'/v1/config/{loaded}?ttl=1h', b'a')
     driver.cache(setup.prefix, file=str(file))
     setup.ask('PUT', f'/v1/config/{added}?ttl=90500ms', b'a')
     setup.ask('PUT', f'/v1/config/{brief}?ttl=1s', b'a')
     deletion = take_deletion(driver, 'change', 'cache')
-    assert deletion['key'] == brief and deletion.get('expired', False) == has_fields
+    assert deletion['key'] == brief and deletion['expired']
     entries = driver.read()['entries']
     assert [each['key'] for each in entries] == [loaded, added] and driver.end('cancel', 'cache') is None
-    if has_fields:
-        assert [each['ttl'] for each in entries] == [3600, 90.5]
-        # The libraries share the file, in which a TTL has the form that it has in the HTTP API.
-        assert json.loads(file.read_text().splitlines()[0])['entries'][0]['ttl'] in ('3600s', '3600.0s')
+    assert [each['ttl'] for each in entries] == [3600, 90.5]
+    # The libraries share the file, in which a TTL has the form that it has in the HTTP API.
+    assert json.loads(file.read_text().splitlines()[0])['entries'][0]['ttl'] in ('3600s', '3600.0s')
 
     restarted = setup.driver()
     restarted.faults.is_cut = True

@@ -10,7 +10,11 @@ import (
 )
 
 func shown(entry gavel.Entry) fields {
-	return fields{"key": entry.Key, "value": entry.Value, "content_type": entry.ContentType, "revision": entry.Revision}
+	result := fields{"key": entry.Key, "value": entry.Value, "content_type": entry.ContentType, "revision": entry.Revision}
+	if entry.TTL != 0 {
+		result["ttl"] = entry.TTL.Seconds()
+	}
+	return result
 }
 
 func shownIfFound(entry gavel.Entry, err error) (fields, error) {
@@ -27,21 +31,12 @@ func shownChanges(changes []gavel.Change) []fields {
 		if each.Entry != nil {
 			change["value"] = each.Entry.Value
 		}
+		if each.Expired {
+			change["expired"] = true
+		}
 		all = append(all, change)
 	}
 	return all
-}
-
-func (o order) get(ctx context.Context) (fields, error) {
-	result, err := shownIfFound(client.Get(ctx, o.Key))
-	if result != nil && err == nil && o.ReadsTTL {
-		ttl, err := client.KeyTTL(ctx, o.Key)
-		if ttl > 0 {
-			result["entry"].(fields)["ttl"] = ttl.Seconds()
-		}
-		return result, err
-	}
-	return result, err
 }
 
 func (o order) expiry() (options []gavel.WriteOption) {
@@ -137,7 +132,7 @@ func (o order) obey(ctx context.Context) (fields, error) {
 		if o.At.Point != "" {
 			return shownIfFound(client.GetAt(ctx, o.Key, o.At.Point))
 		}
-		return o.get(ctx)
+		return shownIfFound(client.Get(ctx, o.Key))
 	case "put":
 		revision, err := client.Put(ctx, o.Key, o.value(), append(o.writeOptions(), o.expiry()...)...)
 		return fields{"revision": revision}, err
@@ -170,23 +165,14 @@ func (o order) obey(ctx context.Context) (fields, error) {
 
 func (o order) watch(ctx context.Context) (last error) {
 	onContact := gavel.OnContact(func(connected bool, _ error) { o.tell("contact", fields{"connected": connected}) })
-	expired := map[any]bool{}
-	onExpired := gavel.OnExpired(func(key string) { expired[key] = true })
-	client.WatchWithOptions(ctx, o.Prefix, o.Since, onContact, onExpired)(func(update gavel.Update, err error) bool {
+	client.WatchWithOptions(ctx, o.Prefix, o.Since, onContact)(func(update gavel.Update, err error) bool {
 		if last = err; err != nil {
 			return false
 		}
 		if update.Reset != "" {
 			o.tell("reset", fields{"reason": update.Reset})
 		}
-		changes := shownChanges(update.Changes)
-		for _, each := range changes {
-			if expired[each["key"]] {
-				each["expired"] = true
-				delete(expired, each["key"])
-			}
-		}
-		told := fields{"number": update.Revision, "changes": changes}
+		told := fields{"number": update.Revision, "changes": shownChanges(update.Changes)}
 		if update.Position != "" {
 			told["position"] = update.Position
 		}

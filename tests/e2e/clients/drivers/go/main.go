@@ -32,7 +32,6 @@ type order struct {
 	TTL, Timeout, Every, Offset       *float64
 	Once                              *string
 	Attempts                          *int
-	ReadsTTL                          bool `json:"reads_ttl"`
 	Shared                            bool
 	Limit                             *int
 	Lead                              *string
