@@ -24,6 +24,9 @@ from .systems import cpu_seconds
 untyped: Any = clusters
 ROOT, DRIVERS = Path(clusters.ROOT), Path(__file__).parent / 'drivers'
 DEBIAN_GOPATH = Path('/usr/share/gocode')
+JARS = [Path(f'/usr/share/java/{name}.jar') for name in (
+    *untyped.Zookeeper.JARS, 'curator-client', 'curator-framework', 'curator-recipes', 'guava',
+    'jackson-annotations', 'jackson-core', 'jackson-databind')]
 READ_DATA = ('get', 'list', 'cache', 'snapshot', 'file')
 building = threading.Lock()  # Both sides of a row may need the same program.
 
@@ -32,6 +35,8 @@ def missing(interface: str, kind: str) -> str | None:
     program = {'go': 'go', 'js': 'node', 'java': 'javac'}.get(interface)
     if program and not shutil.which(program):
         return f'{program} is not on the PATH'
+    if interface == 'java' and not all(jar.exists() for jar in JARS):
+        return 'a Java library is missing; install libcurator-recipes-java and libjackson2-databind-java'
     if kind != 'etcd':
         return None
     if interface == 'go' and not (DEBIAN_GOPATH / 'src/go.etcd.io/etcd/clientv3').exists():
@@ -58,12 +63,25 @@ def go_program(kind: str, folder: Path) -> str:
     return program
 
 
+@functools.cache
+def java_class_path(folder: Path) -> str:
+    path = ':'.join(map(str, [folder / 'classes', *JARS]))
+    built = subprocess.run(['javac', '-encoding', 'UTF-8', '-cp', path, '-d', folder / 'classes',
+                            '-sourcepath', ROOT / 'clients/java/src/main/java', *DRIVERS.glob('*.java')],
+                           stderr=subprocess.PIPE, text=True)
+    if built.returncode:
+        raise WrongResult(f'javac failed: {built.stderr[:500]}')
+    return path
+
+
 def command_of(job: Job, described: dict[str, object]) -> list[str]:
     if job.interface == 'java':
-        # Java has no parser for JSON, and this driver only puts.
-        path = ':'.join(f'/usr/share/java/{jar}.jar' for jar in untyped.Zookeeper.JARS)
-        return ['java', '-cp', path, str(DRIVERS / 'ZookeeperDriver.java'), job.address, str(job.count),
-                str(described['valueFile'])]
+        with building:
+            java = ['java', '-cp', java_class_path(job.settings.folder)]
+        # Each of these drivers has one feature, and takes plain arguments.
+        if job.row.feature == 'lock':
+            return [*java, 'LockDriver', job.system.kind, job.address, str(described['keysFile'])]
+        return [*java, 'ZookeeperDriver', job.address, str(job.count), str(described['valueFile'])]
     if job.interface == 'go':
         with building:
             return [go_program(job.system.kind, job.settings.folder), json.dumps(described)]

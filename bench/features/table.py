@@ -30,6 +30,7 @@ class Target(Enum):
     IDLE = 'idle caches', 1.5
     FEATURE = 'a feature compared with the same job without it', 2.0
     PUTS = 'puts from many goroutines', 0.33
+    CURATOR = 'locks from Java compared with Curator', 0.5
     TREES = 'apply and export of a folder', 0.5
     GROWTH = 'time and memory at ten times the size', 10.0
 
@@ -164,6 +165,9 @@ ROWS = [
     # Java needs this long to compile ZooKeeper.
     *rows('put', 'go', '{n} goroutines put {size}', Size(256), peer=Peer.ZOOKEEPER, peer_interface='java',
           warm_up=15, **PUTS),
+    # The row with many threads comes first, because it also warms up ZooKeeper for the other.
+    *rows('lock', 'java', '{n} threads lock and unlock', Size(64), ONE, peer=Peer.ZOOKEEPER,
+          target=Target.CURATOR, seconds=2, warm_up=40),
 
     *rows('snapshot', LIBRARIES, 'update a cache of {n} keys after a snapshot', FEW, MANY, **WITHOUT),
     *rows('file', LIBRARIES, 'update a cache file of {n} keys twice a second', MANY, seconds=2, **STEADY,
