@@ -42,6 +42,7 @@ nav:
       - web-ui.md
       - recipes.md
       - clients.md
+      - java.md
       - client-recipes.md
       - migrating.md
       - consul.md
