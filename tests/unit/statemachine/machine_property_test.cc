@@ -145,7 +145,11 @@ TEST_P(RandomCommands, KeepTheRulesOfLocks) {
     Chance chance(GetParam(), 1 + GetParam() % newest_level);
     Driver driver(tight);
     Referee referee;
-    for (int i = 0; i < 2'000; ++i) {
+    // Some seeds close access early, and then need more commands before sessions compete.
+    const auto lacks_some = [&] {
+        return referee.hand_overs() == 0 || referee.shared_by_several() == 0;
+    };
+    for (int i = 0; i < 2'000 || (i < 20'000 && lacks_some()); ++i) {
         const Entry entry = chance.entry(driver.machine());
         const Machine before = driver.restored();
 
