@@ -182,6 +182,9 @@ PLUMBING = {
     r'0123456789\+/"|\bEVP_(En|De)codeBlock\b': 'base/base64.h',
     r'"-----(BEGIN|END) ': 'the PEM functions of a library',
 }
+# Java 17 has no function that reads a private key in PEM. These are its parser and that parser's test.
+PEM_IN_JAVA = ('clients/java/src/main/java/gavel/Pem.java',
+               'clients/java/src/test/java/gavel/ParserTest.java')
 
 
 def plumbing(texts: Texts) -> Iterator[str]:
@@ -189,7 +192,7 @@ def plumbing(texts: Texts) -> Iterator[str]:
     libraries = [(name, text) for name, text in texts.items() if module_of(name) == 'clients']
     for name, text in [*sources(texts), *libraries]:
         for pattern, replacement in PLUMBING.items():
-            if found := re.search(pattern, text):
+            if (found := re.search(pattern, text)) and not (name in PEM_IN_JAVA and '-----' in found[0]):
                 yield f'{name}: has {found[0]}; use {replacement}'
 
 

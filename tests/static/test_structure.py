@@ -23,6 +23,7 @@ VIOLATIONS = [
     ('api/router.cc', 'request.header("cookie");', 'does not keep the field cookie'),
     ('api/durations.cc', 'std::chrono::year_month_day date;', 'use format_utc()'),
     ('clients/go/pem.go', 'import "unicode/utf16"', 'use UTF-8 only'),
+    ('clients/java/src/main/java/gavel/TlsFiles.java', '"-----BEGIN X"', 'use the PEM functions'),
 ]
 
 
