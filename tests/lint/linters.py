@@ -17,7 +17,11 @@ Texts = dict[str, str]
 
 MODULES = ROOT / 'tests/lint/node_modules'
 SUFFIXES = {'.cc': 'c++', '.h': 'c++', '.py': 'python', '.sh': 'shell', '.mjs': 'js', '.js': 'js',
-            '.go': 'go'}
+            '.go': 'go', '.java': 'java'}
+JARS = ':'.join(f'/usr/share/java/{name}.jar' for name in (
+    'jackson-annotations', 'jackson-core', 'jackson-databind', 'junit-jupiter-api', 'junit-platform-commons',
+    'apiguardian-api', 'opentest4j', 'zookeeper', 'zookeeper-jute', 'curator-client', 'curator-framework',
+    'curator-recipes'))
 # clang-tidy reads these folders as one unit, because headers take most of a unit's time.
 SUITES = ('tests/unit/', 'tests/cluster/', 'tests/simulation/', 'tests/support/')
 
@@ -127,6 +131,14 @@ def gofmt_and_vet(files: list[str]) -> str:
                           f'GOCACHE={ROOT}/build/go/cache', f'GOPATH={ROOT}/build/go/path', 'go', 'vet', '.'))
 
 
+def javac(files: list[str]) -> str:
+    """A lock in a try statement need not be used, and Debian's jars name others that are not installed."""
+    with tempfile.TemporaryDirectory() as folder:
+        return findings_of('javac', '-J-XX:TieredStopAtLevel=1', '--release=17', '-encoding', 'UTF-8',
+                           '-Werror', '-Xlint:all,-try,-path', '-Xdoclint:all,-missing', '-cp', JARS,
+                           '-d', folder, *files)
+
+
 def jobs_for(chosen: list[str], texts: Texts, build: Path, is_deep: bool) -> Iterator[Job]:
     """Type checkers read only source, not tests. Their results depend on all files of the language."""
     files = grouped(chosen, lambda name: language_of(name, texts[name]))
@@ -152,3 +164,7 @@ def jobs_for(chosen: list[str], texts: Texts, build: Path, is_deep: bool) -> Ite
     go_modules = [name for name in texts if name.endswith('go.mod')]
     for group in grouped(files.get('go', []), os.path.dirname).values():
         yield Job(version_of('go'), group, gofmt_and_vet, lambda _: [*every['go'], *go_modules])
+    if 'java' in files:
+        yield Job(version_of('javac'), files['java'], lambda _: javac(every['java']), lambda _: every['java'])
+        rules = 'tests/lint/checkstyle.xml'
+        yield command_job(['checkstyle', '-c', rules], files['java'], [rules])
