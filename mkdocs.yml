@@ -40,6 +40,7 @@ nav:
       - delivery.md
       - schemas.md
       - web-ui.md
+      - jobs.md
       - recipes.md
       - clients.md
       - java.md
