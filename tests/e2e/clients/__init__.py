@@ -1,1 +1,1 @@
-"""These tests cover the client libraries for Python, JavaScript and Go."""
+"""These tests cover the client libraries for Python, JavaScript, Go and Java."""

@@ -97,7 +97,7 @@ from support.cluster import Cluster
 from support.proxy import FaultPlan, Proxy, Rejection
 from support.run import Run
 
-CLIENTS = os.environ.get('GAVEL_CLIENTS', 'python,asyncio,javascript,go,cli').split(',')
+CLIENTS = os.environ.get('GAVEL_CLIENTS', 'python,asyncio,javascript,go,java,cli').split(',')
 LANGUAGES = [each for each in CLIENTS if each != 'cli']
 DRIVERS = Path(__file__).with_name('drivers')
 PYTHON = {'PYTHONPATH': str(ROOT / 'clients/python'), 'PYTHONDONTWRITEBYTECODE': '1'}

@@ -130,6 +130,7 @@ public final class GavelBuilder {
         Credentials credentials = new Credentials(token, jwt, tls, clock);
         Cluster cluster = new Cluster(parseEndpoints(tls.isConfigured()), credentials, parseFingerprint(),
                 discovers != null ? discovers : parseDiscover());
+        cluster.links().get(0).prepare();
         String enclosing = variable("GAVEL_ENCLOSING_SESSIONS");
         return new Gavel(new Client(cluster, clock, author, sessionName != null ? sessionName : hostAndPid(),
                 enclosing == null ? List.of() : List.of(enclosing.split(","))));

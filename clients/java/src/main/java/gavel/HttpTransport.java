@@ -87,7 +87,7 @@ final class HttpTransport {
         }
     }
 
-    private synchronized HttpClient clientFor(SSLContext context) {
+    synchronized HttpClient clientFor(SSLContext context) {
         if (client == null || context != clientContext) {
             SSLParameters parameters = new SSLParameters();
             if (context != null) {

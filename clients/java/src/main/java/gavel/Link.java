@@ -33,6 +33,16 @@ final class Link {
         http = new HttpTransport(endpoint);
     }
 
+    /** Does the slow part of a JVM's first request, so that it counts against no timeout and no lease. */
+    void prepare() {
+        Json.parse(Json.bytes(Json.key(endpoint.text())));
+        try {
+            http.clientFor(endpoint.isTls() ? tls.context() : null);
+        } catch (GavelException e) {
+            return; // The first call reports the bad file, unless it has been written by then.
+        }
+    }
+
     /** Works like exchange(), but concurrent requests may share a batch. */
     Response send(Request request, Map<String, String> envelope, long limit) throws IOException {
         return switch (request.lane) {
