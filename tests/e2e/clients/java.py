@@ -71,16 +71,17 @@ class AgreeableMember(http.server.BaseHTTPRequestHandler):
 
 
 def archive_classes() -> None:
-    """Records the classes that the usual orders load, which halves the time of each start."""
+    """Records the classes that the usual orders load, so that each start maps them from one file."""
     orders = [{'do': 'put', 'key': 'a'}, {'do': 'get', 'key': 'a'}, {'do': 'session', 'ttl': 1},
               {'do': 'hold', 'names': ['a']}, {'do': 'leave'}, {'do': 'cache'}, {'do': 'cancel'}]
     with http.server.ThreadingHTTPServer(('127.0.0.1', 0), AgreeableMember) as member:
         member.handle_error = lambda *_: None  # type: ignore[method-assign]
         threading.Thread(target=member.serve_forever, daemon=True).start()
+        variables = {'PATH': os.environ['PATH'], 'GAVEL_ENDPOINTS': f'127.0.0.1:{member.server_port}'}
         with subprocess.Popen(
                 [*JAVA, f'-XX:ArchiveClassesAtExit={BUILT}/classes.jsa', 'Driver'], text=True,
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                env={'PATH': os.environ['PATH'], 'GAVEL_ENDPOINTS': f'127.0.0.1:{member.server_port}'}) as driver:
+                env=variables) as driver:
             assert driver.stdin and driver.stdout
             for order in orders:
                 print(json.dumps({'id': 'a', **order}), file=driver.stdin, flush=True)

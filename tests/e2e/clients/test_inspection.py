@@ -51,7 +51,7 @@ def test_the_history_of_a_key_has_exact_values_authors_and_reasons(setup: Shared
 @at_one_member
 def test_a_history_that_takes_several_pages_is_complete(setup: SharedSetup) -> None:
     driver, key = setup.driver(), f'{setup.prefix}db'
-    revisions = [setup.ask('PUT', f'/v1/config/{key}', bytes(1 << 20))['revision'] for _ in range(3)]
+    revisions = [setup.ask('PUT', f'/v1/config/{key}', bytes(1 << 20))['revision'] for _ in range(4)]
     sent = driver.faults.script()
     assert [each['revision'] for each in driver.ask('history', key=key)['changes']] == revisions[::-1]
     assert any(b'cursor=' in request for request in sent)

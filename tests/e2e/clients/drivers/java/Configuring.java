@@ -85,7 +85,8 @@ final class Configuring {
     private static void apply(Order order, ObjectNode result) {
         Map<String, byte[]> values = new HashMap<>();
         order.node.path("values").fields()
-                .forEachRemaining(each -> values.put(each.getKey(), Base64.getDecoder().decode(each.getValue().asText())));
+                .forEachRemaining(each ->
+                        values.put(each.getKey(), Base64.getDecoder().decode(each.getValue().asText())));
         Deployment deployment = new Deployment(order.text("prefix"), values);
         deployment = order.flag("prune") ? deployment.prune() : deployment;
         deployment = order.flag("dry_run") ? deployment.dryRun() : deployment;

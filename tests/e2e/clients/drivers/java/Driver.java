@@ -92,10 +92,12 @@ final class Driver {
             case "inspect" -> Holding.inspect(order, result);
             case "proclaim" -> order.find("hold", Lock.class).proclaim(order.text("value"));
             case "update" -> order.find("registration", Registration.class).update(order.bytes("value"));
-            case "registered" -> result.put("registered", order.find("registration", Registration.class).isRegistered());
+            case "registered" ->
+                    result.put("registered", order.find("registration", Registration.class).isRegistered());
             case "read" -> Following.read(order, result);
             case "await" -> {
-                if (!order.find("cache", Cache.class).awaitRevision(order.number("revision"), order.duration("timeout"))) {
+                if (!order.find("cache", Cache.class).awaitRevision(order.number("revision"),
+                        order.duration("timeout"))) {
                     result.put("error", "timeout");
                 }
             }

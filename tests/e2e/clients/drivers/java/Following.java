@@ -117,7 +117,8 @@ final class Following {
         }
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
         for (Entry entry : snapshot.entries().values()) {
-            digest.update((entry.key() + " " + entry.revision() + " " + Base64.getEncoder().encodeToString(entry.value())
+            digest.update((entry.key() + " " + entry.revision() + " "
+                    + Base64.getEncoder().encodeToString(entry.value())
                     + "\n").getBytes(UTF_8));
         }
         result.put("count", snapshot.entries().size()).put("digest", HexFormat.of().formatHex(digest.digest()));

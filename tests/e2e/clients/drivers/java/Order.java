@@ -83,7 +83,8 @@ final class Order {
 
     Point point(String name) {
         JsonNode given = node.path(name);
-        return given.has("ms") ? Point.time(Instant.ofEpochMilli(given.path("ms").asLong())) : new Point(given.asText());
+        return given.has("ms") ? Point.time(Instant.ofEpochMilli(given.path("ms").asLong()))
+                : new Point(given.asText());
     }
 
     void keep(Object opened) {

@@ -19,7 +19,7 @@ final class Acquisition {
     private static final long REJECTION_TIME = 1000;
     /** Limits the wait of an acquire that opens its own session. Then it needs the session, for keep-alives. */
     private static final long LONGEST_QUEUE_FOR = 250;
-    /** An acquire that opens its own session may be executed after the call has failed, and block the lock this long. */
+    /** An acquire that opens its own session may be executed after the call has failed, and block this long. */
     private static final long LONGEST_ORPHANED_HOLD = 30_000;
     /** Exceeds the longest wait, so that a waiter in a shared session outlives a frozen member. */
     private static final long SHARED_LEAVE_AFTER = 60_000;
@@ -66,7 +66,8 @@ final class Acquisition {
     private Lock inOwnSession() {
         // Without a timeout, the first request has a limit, so that a wrong address does not look like a queue.
         long patience = options.timeout < Clock.FOREVER ? Clock.FOREVER : Route.PATIENCE;
-        if (options.ownSession.ttl + options.ownSession.lockDelay <= LONGEST_ORPHANED_HOLD) {
+        // An orphaned run would use up an attempt, and the other hosts would skip its label.
+        if (once == null && options.ownSession.ttl + options.ownSession.lockDelay <= LONGEST_ORPHANED_HOLD) {
             Lock lock = inOneRequest(patience(patience));
             if (lock != null || left() <= 0 && !is("stale-token")) {
                 return lock;
@@ -103,7 +104,7 @@ final class Acquisition {
             Grant grant;
             try {
                 grant = Grant.of(client.sequencer.write(request, patience, limit,
-                        late -> abandon(lease.begin(Grant.of(late).session(), request.took))));
+                        late -> lease.begin(Grant.of(late).session(), request.took).close()));
             } catch (GavelException e) {
                 record(e);
                 if (is("lock-held") && mayQueue && !queues) {

@@ -42,7 +42,8 @@ final class Batcher {
     }
 
     Response send(Request request, Map<String, String> envelope, long limit) throws IOException {
-        boolean joins = isBusy() && request.body.length < LARGEST_PART / 2 && request.target.length() < LARGEST_PART / 4;
+        boolean joins = isBusy() && request.body.length < LARGEST_PART / 2
+                && request.target.length() < LARGEST_PART / 4;
         callers.incrementAndGet();
         try {
             Response got = joins ? sendAsPart(request, envelope, limit) : REJECTED;

@@ -46,7 +46,8 @@ final class EventReader {
             } else if (line.startsWith("data:")) {
                 switch (kind) {
                     case "put", "delete" -> changes.add(Delivery.changeOf(kind, Json.parse(value.getBytes(UTF_8))));
-                    case "bookmark" -> confirmedAfter = Json.parse(value.getBytes(UTF_8)).path("confirmed_ms").asLong(-1);
+                    case "bookmark" ->
+                            confirmedAfter = Json.parse(value.getBytes(UTF_8)).path("confirmed_ms").asLong(-1);
                     case "access", "reset" -> throw new ProtocolException("the stream was ended by the event " + kind);
                     default -> { }
                 }

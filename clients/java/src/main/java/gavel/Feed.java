@@ -46,7 +46,8 @@ final class Feed {
 
     /** Continues after a poll that was current. It returns null if the subscriber must go on polling. */
     synchronized Subscription subscribe(Filter filter, String position) {
-        if (pause > 0 && Clock.awake() - failedAt < pause || isRunning && !history.equals(Delivery.historyOf(position))) {
+        if (pause > 0 && Clock.awake() - failedAt < pause
+                || isRunning && !history.equals(Delivery.historyOf(position))) {
             return null;
         }
         if (!isRunning) {
@@ -87,7 +88,7 @@ final class Feed {
                 client.watchRoute.leave(at);
                 finish(UnavailableException.unreachable(at.link().endpoint, e));
             } catch (IOException | RuntimeException e) {
-                finish(null);
+                finish(e instanceof UnavailableException failure && failure.isSilence() ? failure : null);
             }
             LockSupport.parkNanos(STREAM_INTERVAL * 1_000_000);
         }
@@ -134,7 +135,8 @@ final class Feed {
                 EventReader.Message message = reader.next();
                 boolean isConfirmed = message.confirmedAfter() >= 0;
                 if (isConfirmed) {
-                    confirmedAt = Math.min(confirmedAt + message.confirmedAfter() - Math.max(previous, 0), client.now());
+                    confirmedAt =
+                            Math.min(confirmedAt + message.confirmedAfter() - Math.max(previous, 0), client.now());
                 }
                 for (Subscription each : served) {
                     if (!each.offer(message, history, isConfirmed ? confirmedAt : Delivery.UNCONFIRMED)) {

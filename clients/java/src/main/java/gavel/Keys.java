@@ -38,7 +38,8 @@ final class Keys {
     }
 
     private Optional<JsonNode> read(String target) {
-        return unless("key-not-found", () -> client.route.call(new Request("GET", target).in(Request.Lane.CALL)).json());
+        return unless("key-not-found", () ->
+                client.route.call(new Request("GET", target).in(Request.Lane.CALL)).json());
     }
 
     /** Returns nothing if the call fails with this code. */
@@ -76,7 +77,8 @@ final class Keys {
      */
     long putEphemeral(String key, byte[] value, WriteOptions options, Predicate<State> shouldPut) {
         while (true) {
-            State found = unless("forbidden", () -> read(target(key) + "?meta=true").orElseGet(MissingNode::getInstance))
+            State found = unless("forbidden", () ->
+                    read(target(key) + "?meta=true").orElseGet(MissingNode::getInstance))
                     .map(node -> new State(node.path("session").asText(""), node.path("revision").asLong(), false))
                     .orElse(new State("", 0, true));
             if (!shouldPut.test(found)) {

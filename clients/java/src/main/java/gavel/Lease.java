@@ -35,7 +35,7 @@ final class Lease {
     /** A release that may still be in flight. The result is that of a run, as a query, or an empty text. */
     private record Release(long token, String result) {}
 
-    private enum CleanUp { DONE, WAS_GONE, UNKNOWN }
+    private enum CleanUp { DONE, WAS_GONE, REFUSED, UNKNOWN }
 
     final Client client;
     final long ttl;
@@ -206,6 +206,7 @@ final class Lease {
 
     /** Keep-alives continue after a loss, so that no other client gets the lock while the work still runs. */
     private synchronized void tick() {
+        stopTickingIfDone();
         checkExpiry();
         List<Lock> locks = locks();
         locks.forEach(Lock::tick);
@@ -357,7 +358,7 @@ final class Lease {
     private CleanUp sendRelease(String name, Release release) {
         CleanUp outcome = cleanUp(lockTarget(name, release.token) + release.result);
         synchronized (this) {
-            if (outcome != CleanUp.UNKNOWN) {
+            if (outcome == CleanUp.DONE || outcome == CleanUp.WAS_GONE) {
                 releases.remove(name, release);
             }
         }
@@ -392,11 +393,15 @@ final class Lease {
         isClosed = true;
         sendsKeepAlives = false;
         end("the session was closed", false);
-        // A lock that is still open may have to end the process.
-        if (locks().stream().allMatch(Lock::isReleased)) {
+        stopTickingIfDone();
+        return true;
+    }
+
+    /** A lock that is still open in a closed session may have to end the process. */
+    private void stopTickingIfDone() {
+        if (isClosed && locks().stream().allMatch(Lock::isReleased)) {
             Ticker.remove(tick);
         }
-        return true;
     }
 
     private CleanUp cleanUp(String target) {
@@ -411,7 +416,7 @@ final class Lease {
             }
             Threads.warn("DELETE " + target + " failed; a later keep-alive or session expiry will clean up: "
                     + e.getMessage());
-            return CleanUp.UNKNOWN;
+            return e instanceof UnavailableException ? CleanUp.UNKNOWN : CleanUp.REFUSED;
         }
     }
 }

@@ -43,7 +43,8 @@ final class Obstacles {
 
     void rejectNested() {
         if (nested != null) {
-            throw new GavelException("deadlock", nested + " is already held by this thread, and locks are not reentrant");
+            throw new GavelException("deadlock",
+                    nested + " is already held by this thread, and locks are not reentrant");
         }
     }
 
@@ -83,7 +84,8 @@ final class Obstacles {
     /** Returns nothing if the caller may not read the lock, or no member responds at once. */
     private JsonNode holdersOf(String name) {
         try {
-            return client.route.call(new Request("GET", "/v1/locks/" + Text.quote(name)), LOOK_UP_TIME, LOOK_UP_TIME / 2)
+            return client.route.call(new Request("GET", "/v1/locks/" + Text.quote(name)), LOOK_UP_TIME,
+                    LOOK_UP_TIME / 2)
                     .json().path("holders");
         } catch (GavelException e) {
             return MissingNode.getInstance();

@@ -37,7 +37,8 @@ record Pem(Path file, List<Block> blocks) {
 
     static Pem parse(Path file, String text) {
         try {
-            List<Block> blocks = BLOCK.matcher(text).results().map(each -> block(each.group(1), each.group(2))).toList();
+            List<Block> blocks = BLOCK.matcher(text).results().map(each ->
+                    block(each.group(1), each.group(2))).toList();
             if (MARK.matcher(text).results().count() == 2L * blocks.size()) {
                 return new Pem(file, blocks);
             }

@@ -122,7 +122,8 @@ public final class Registration implements AutoCloseable {
             } catch (GavelException e) {
                 Threads.sleep(pause);
                 if (pause == Route.FIRST_PAUSE) {
-                    Threads.warn(key + " could not be registered again, and the client keeps trying: " + e.getMessage());
+                    Threads.warn(key + " could not be registered again, and the client keeps trying: "
+                            + e.getMessage());
                 }
                 pause = Route.longer(pause);
                 wake.release();

@@ -31,9 +31,11 @@ final class Sequencer {
         try {
             return send(id, request, Clock.awake() + patience, limit);
         } catch (GavelException e) {
-            if (undo != null && request.mayHaveBeenExecuted() && (e.status() == 0 || e instanceof UnavailableException)) {
+            if (undo != null && request.mayHaveBeenExecuted() && (e.status() == 0
+                    || e instanceof UnavailableException)) {
                 try {
-                    undo.accept(Threads.uninterrupted(() -> client.route.call(request, 2 * UNDO_ATTEMPT, UNDO_ATTEMPT)));
+                    undo.accept(Threads.uninterrupted(() ->
+                            client.route.call(request, 2 * UNDO_ATTEMPT, UNDO_ATTEMPT)));
                 } catch (GavelException late) {
                     e.addSuppressed(late);
                 }

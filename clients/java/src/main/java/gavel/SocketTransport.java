@@ -47,7 +47,8 @@ final class SocketTransport extends InputStream {
         } catch (IOException | RuntimeException e) {
             transport.close();
             if (transport.isLate) {
-                throw transport.in == null ? new HttpConnectTimeoutException("timed out") : new SocketTimeoutException();
+                throw transport.in == null ? new HttpConnectTimeoutException("timed out")
+                        : new SocketTimeoutException();
             }
             throw e;
         }

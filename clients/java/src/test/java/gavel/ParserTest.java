@@ -83,7 +83,8 @@ class ParserTest {
 
     @Test
     void cacheFiles() throws IOException {
-        String sample = "{\"format\":1,\"prefix\":\"p/\",\"revision\":1,\n\"entries\":[{\"key\":\"p/a\",\"value\":\"\"}]}\n"
+        String sample =
+                "{\"format\":1,\"prefix\":\"p/\",\"revision\":1,\n\"entries\":[{\"key\":\"p/a\",\"value\":\"\"}]}\n"
                 + "{\"revision\":2,\"entries\":[{\"key\":\"p/b\",\"value\":\"YQ==\"}],\"deleted\":[\"p/a\"]}\n{\"rev";
         fuzz(sample, Set.of("p/b"), GavelException.class, text -> CacheFile.parse(text, "p/").entries().keySet());
     }
