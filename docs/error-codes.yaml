@@ -106,7 +106,7 @@ key-not-ephemeral: >-
   A put with `session` would turn an ordinary key into one that is deleted with the session. Use another key,
   delete this one first, or send `If-Match` to replace it.
 key-is-ephemeral: >-
-  A rollback cannot change a key that is or was ephemeral. It found only such keys, or one that has replaced an ordinary value.
+  A rollback cannot change a key that has or had a session or a TTL. It found only such keys, or one that has replaced an ordinary value.
   Put the old value yourself, or list the key in `except`.
 tag-exists: >-
   The prefix already has a tag of that name. Choose another name, or set `replace` to move the tag.

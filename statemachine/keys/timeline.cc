@@ -304,9 +304,10 @@ private:
         if (auto changed = command_.if_as_at ? change_since(one, *command_.if_as_at) : std::nullopt)
             return changed;
         KeyAt then = timeline_.at(one, command_.to, level_);
-        // A permanent key that has taken the name of an ephemeral one is new.
+        // A permanent key that has taken the name of a temporary one is new. But whoever names one
+        // key and a value with a TTL wants that value back, and not a deletion.
         if (level_ >= tree_level && then.value && is_temporary(*then.value) &&
-            lasting_revision(one.present) != 0) {
+            lasting_revision(one.present) != 0 && (command_.is_prefix || then.value->ttl == 0)) {
             then.value = nullptr;
         }
         if (is_left_alone(one, then)) {

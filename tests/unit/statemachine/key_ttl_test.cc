@@ -207,6 +207,15 @@ TEST_F(KeyTtl, BlocksTheRollbackOfThePermanentValueThatItHides) {
     EXPECT_EQ(key("a/k")->value.view(), "permanent");
 }
 
+TEST_F(KeyTtl, IsNoReasonToDeleteAPermanentKeyThatIsRolledBackByName) {
+    const Revision then = put("a/k", 9'000, "temporary");
+    put("a/k", 0, "permanent");
+
+    EXPECT_EQ(run(RollBack{.target = "a/k", .to = then}).outcome,
+              (Outcome{RollBackRefused{RollBackRefused::Reason::ephemeral, "a/k"}}));
+    EXPECT_EQ(roll_back_to(then), (Outcome{RolledBack{.deleted = 1}}));
+}
+
 TEST_F(KeyTtl, KeepsAppliesAwayFromItsKey) {
     put("a/k", 1'000);
 
