@@ -14,12 +14,13 @@ from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from e2e.clients import java
 from e2e.clients.driver import GO, PYTHON
 from support.network import Host, ip
 from system.overlap.deployment import ROUTES, Deployment
 from system.overlap.journal import CLUSTER, FREEZE_CLIENT, RESTORE, Job, Journal
 
-CLIENTS = ['cli', 'python', 'asyncio', 'javascript', 'go']
+CLIENTS = ['cli', 'python', 'asyncio', 'javascript', 'go', 'java']
 JOBS = Path('tests/system/overlap/jobs')
 HOLDER_FAULTS = ['break', 'end-session', 'remove-identity', 'narrow-identity', 'cut-off-client',
                  FREEZE_CLIENT]
@@ -54,7 +55,7 @@ class Campaign:
     """Each client has two workers on each route. One competes with two other clients for a lock whose holders
     are attacked. The other is alone with its lock, so that only the faults of the cluster can take it away.
 
-    `source` is the tree that has the libraries and the jobs.
+    `source` is the tree that has the libraries and the jobs. The Java library is always this checkout's.
     """
 
     def __init__(self, cluster: Deployment, source: Path) -> None:
@@ -73,6 +74,10 @@ class Campaign:
             for lock in (self._shared_locks[(row + column) % len(CLIENTS)], f'own-{client}-{route}')]
         subprocess.run(['go', 'build', '-o', self.folder / 'job', '.'], cwd=source / JOBS / 'go',
                        env={**os.environ, **GO}, check=True)
+        *jvm, main_class = java.command_of('OverlapJob')
+        self._java = [*jvm, '-cp', f'{java.CLASS_PATH}:{self.folder}', main_class]
+        subprocess.run(['javac', '-cp', java.CLASS_PATH, '-d', self.folder,
+                        source / JOBS / 'OverlapJob.java'], check=True)
         # Behind a balancer, the addresses that the members advertise are unreachable.
         for worker in self._workers:
             if worker.route != 'direct':
@@ -129,7 +134,8 @@ class Campaign:
                 'python': [sys.executable, jobs / 'job.py', 'blocking'],
                 'asyncio': [sys.executable, jobs / 'job.py', 'asyncio'],
                 'javascript': ['node', jobs / 'job.mjs'],
-                'go': [self.folder / 'job']}[worker.client]
+                'go': [self.folder / 'job'],
+                'java': [*self._java]}[worker.client]
 
     def _work(self, worker: Worker) -> None:
         while not self._is_over.is_set():
