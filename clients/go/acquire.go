@@ -119,8 +119,9 @@ func (a *acquisition) firstPatience() time.Duration {
 	return usualPatience
 }
 
+// mayUseOneRequest excludes runs. An orphaned run would use up an attempt, and the other hosts would skip its label.
 func (a *acquisition) mayUseOneRequest() bool {
-	return a.ttl+a.lockDelay <= longestOrphanedHold
+	return a.run == nil && a.ttl+a.lockDelay <= longestOrphanedHold
 }
 
 // mayQueueAtOnce reports whether the first request may wait. Only a rejected try names the holders, which a short
@@ -145,7 +146,7 @@ func (a *acquisition) inOneRequest(ctx context.Context) (*Lock, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, granted, err := a.client.openByAcquire(ctx, r, a.sessionConfig, a.patience(a.firstPatience()), a.mayQueueAtOnce(ctx), a.job())
+	s, granted, err := a.client.openByAcquire(ctx, r, a.sessionConfig, a.patience(a.firstPatience()), a.mayQueueAtOnce(ctx))
 	if nested := a.record(ctx, r, err); nested != nil {
 		return nil, nested
 	}

@@ -105,7 +105,7 @@ const longestQueueFor = 250 * time.Millisecond
 
 // openByAcquire sends an acquire that opens its own session. It returns that session and the grant, whose token
 // is 0 if the session is still in the queue.
-func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig, patience time.Duration, queues bool, job string) (*Session, grant, error) {
+func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig, patience time.Duration, queues bool) (*Session, grant, error) {
 	s := c.newSession(t, true)
 	limit := s.openingLimit(patience)
 	queueFor := shorter(longestQueueFor, limit/4)
@@ -116,7 +116,7 @@ func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig,
 	got, err := c.sequencer.write(ctx, r, patience, limit, func(late *response) {
 		if late.decode(&granted) == nil {
 			s.begin(granted.Session, r.took)
-			s.abandon(job, 0)
+			s.Close()
 		}
 	})
 	if err == nil {

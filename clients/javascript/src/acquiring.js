@@ -95,6 +95,7 @@ export class Acquire {
     }
 
     async #mayUseOneRequest() {
+        if (this.#run) return false;  // An orphaned run would use up an attempt, and the other hosts would skip its label.
         const {platform} = this.#context, {lockDelay, signal} = this.#options;
         // The default TTL depends on whether a worker can be started.
         const ttl = this.#options.ttl ?? (await unlessAborted(platform.channel(), signal)).ttl;
@@ -116,7 +117,7 @@ export class Acquire {
         let opened;
         try {
             opened = await openByAcquire(this.#context, this.#options, this.#patience(this.#firstPatience()),
-                                         this.#mayQueueAtOnce(), (terms) => this.#request(terms, '0s'), this.#job);
+                                         this.#mayQueueAtOnce(), (terms) => this.#request(terms, '0s'));
         } catch (refusal) {
             this.#options.signal?.throwIfAborted();
             if (!(refusal instanceof GavelError)) throw refusal;

@@ -48,9 +48,9 @@ export async function openSession(context, options, isOfOneLock, patience) {
  * Sends an acquire that opens its own session. There is no grant if the session is still in the queue.
  * @param {Context} context @param {SessionOptions} options @param {number} patience
  * @param {boolean} queues @param {(terms: {name: string, ttl: string}) => Request} acquire
- * @param {string | undefined} job @returns {Promise<{session: Session, grant?: Grant}>}
+ * @returns {Promise<{session: Session, grant?: Grant}>}
  */
-export async function openByAcquire(context, options, patience, queues, acquire, job) {
+export async function openByAcquire(context, options, patience, queues, acquire) {
     const {name, ttl, limits, start} = await prepare(context, options, true, patience);
     const request = acquire({name, ttl}), queueFor = Math.min(QUEUE_FOR, limits.limit / 4);
     if (queues) request.headers['Queue-For'] = duration(queueFor);
@@ -58,7 +58,7 @@ export async function openByAcquire(context, options, patience, queues, acquire,
         if (answer.status === 202) request.took = Math.max(request.took - queueFor, 0);
         return start(answer.json().session, request);
     };
-    const answer = await context.sequencer.write(request, limits, (late) => sessionOf(late).abandon(job));
+    const answer = await context.sequencer.write(request, limits, (late) => sessionOf(late).close());
     return {session: sessionOf(answer), grant: answer.status === 202 ? undefined : answer.json()};
 }
 

@@ -69,7 +69,8 @@ class Acquire:
             patience = math.inf
 
     def _may_use_one_request(self) -> bool:
-        return self._ttl + self._options.lock_delay <= LONGEST_ORPHANED_HOLD
+        """An orphaned run would use up an attempt, and the other hosts would skip its label."""
+        return not self._job and self._ttl + self._options.lock_delay <= LONGEST_ORPHANED_HOLD
 
     def _may_queue_at_once(self) -> bool:
         """Only a rejected try names the holders, which a short timeout and the deadlock checks need. A client
@@ -86,7 +87,7 @@ class Acquire:
         try:
             session, grant = await open_by_acquire(self._context, self._request(None, '0s'), self._ttl,
                                                    self._patience(self._first_patience), self._stop,
-                                                   queues=waiter is not None, job=self._job)
+                                                   queues=waiter is not None)
         except GavelError as refusal:
             self._refusal = refusal
             if refusal.code not in ('lock-held', 'stale-token'):

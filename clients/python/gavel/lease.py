@@ -362,7 +362,7 @@ async def open_lease(context: Context, ttl: float, patience: float, stop: Stop, 
 
 
 async def open_by_acquire(context: Context, request: Request, ttl: float, patience: float,
-                          stop: Stop, queues: bool, job: str | None) -> tuple[Lease, Grant | None]:
+                          stop: Stop, queues: bool) -> tuple[Lease, Grant | None]:
     """Sends an acquire that opens its own session. Returns that session, and the grant unless the session is
     still in the queue."""
     began = Stamp(context.clock)  # A retry gets the session of the first attempt.
@@ -376,7 +376,7 @@ async def open_by_acquire(context: Context, request: Request, ttl: float, patien
         return Lease(context, answer.json()['session'], ttl, True, began, round_trip)
 
     answer = await context.sequencer.write(request, patience, limit, stop,
-                                           undo=lambda late: lease_of(late).abandon(job))
+                                           undo=lambda late: lease_of(late).close())
     lease = lease_of(answer)
     await lease.start(request.member)
     return lease, None if answer.status == 202 else answer.json()

@@ -34,9 +34,8 @@ def is_skipped(driver: Driver, name: str, **options: object) -> bool:
 
 
 def ways_to_acquire(setup: SharedSetup, driver: Driver) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Yields a job for each kind of session: opened by the acquire, opened before it, and shared."""
-    yield f'{setup.prefix}at-once', {'ttl': 30}
-    yield f'{setup.prefix}separate', {'ttl': 31}
+    """Yields a job for each kind of session: its own, and a shared one."""
+    yield f'{setup.prefix}own', {'ttl': 30}
     driver.ask('session', 'shared', ttl=30)
     yield f'{setup.prefix}shared', {'session': 'shared'}
 
@@ -169,6 +168,17 @@ def test_an_abandoned_acquire_that_is_executed_late_uses_no_attempt(setup: Share
     abandon('v2')
     assert driver.hold(name, once='v2', session='shared')['attempt'] == 1 and driver.end() is None
     assert runs(setup, name) == [('v2', 1, 'succeeded')]
+
+
+@at_one_member
+def test_a_request_that_outlasts_its_host_in_an_outage_uses_no_attempt(setup: SharedSetup) -> None:
+    driver, name = setup.driver(), f'{setup.prefix}job'
+    faults = iter([Fault.DELAY_REQUEST])
+    driver.faults.choose = lambda _: next(faults, Rejection(503, 'no-leader'))
+    driver.send('hold', names=[name], once='v1', timeout=0)
+    assert driver.take('ended').get('error') == 'unavailable' and driver.faults.held_back
+    driver.faults.deliver()
+    assert setup.driver().hold(name, once='v1')['attempt'] == 1
 
 
 @all_at_one_member
