@@ -178,8 +178,11 @@ void Jobs::start(Step& step, const Holder& holder, std::string_view host, Identi
     invariant(!refusal(holder.lock, terms), "a label gets no more runs than it is allowed");
     Entry& entry = open(step, holder.lock, terms);
     Job job = *entry.job;
-    job.every = terms.every;
-    job.offset = terms.offset;
+    // A run that is started by hand has no period, and must not end the alert for a missed run.
+    if (terms.every != 0) {
+        job.every = terms.every;
+        job.offset = terms.offset;
+    }
     job.attempts = terms.attempts;
     store(step, entry, std::move(job));
 

@@ -211,6 +211,13 @@ TEST_F(JobRuns, TakeTheirLabelFromTheClustersDateUnlessTheyHaveOne) {
     EXPECT_EQ(jobs().find("job")->every, 5'000);
 }
 
+TEST_F(JobRuns, WithoutAPeriodLeaveTheJobItsOwn) {
+    complete(each_minute());
+    complete(once("by-hand"));
+
+    EXPECT_EQ(jobs().find("job")->every, 60'000);
+}
+
 TEST_F(JobRuns, AreReturnedAgainToTheirHolderAlsoInALaterPeriod) {
     LockGranted granted = begin(each_minute());
     const SessionId session = std::exchange(granted.session, 0);
