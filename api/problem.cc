@@ -3,7 +3,7 @@
 #include "api/access/permission_names.h"
 #include "api/json/json.h"
 #include "api/numbers.h"
-#include "api/resources/runs.h"
+#include "api/run_state.h"
 #include "base/exhaustive.h"
 #include "base/invariant.h"
 #include "core/membership/refusals.h"

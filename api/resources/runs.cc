@@ -12,6 +12,7 @@
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "api/run_state.h"
 #include "api/watch/event_text.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
@@ -36,20 +37,6 @@ JobView view_of_job(const Machine& state, const Call& call, statemachine::Ptr<Jo
             .runs = state.jobs().runs(job->lock, before, limit),
             .run_count = state.jobs().run_count(job->lock),
             .now = date_at(state.globals(), call.services.gateway.time())};
-}
-
-std::string_view run_state_name(RunState state) {
-    switch (state) {
-        case RunState::running:
-            return "running";
-        case RunState::succeeded:
-            return "succeeded";
-        case RunState::failed:
-            return "failed";
-        case RunState::interrupted:
-            break;
-    }
-    return "interrupted";
 }
 
 void write_run(JsonWriter& json, const JobRun& run) {
@@ -155,12 +142,6 @@ std::vector<JobView> readable_jobs(const Machine& state, const Call& call,
         }
     }
     return views;
-}
-
-void write_run_state(JsonWriter& json, RunState state, std::uint64_t exit_code) {
-    json.text("state", run_state_name(state));
-    if (state == RunState::succeeded || state == RunState::failed)
-        json.number("exit_code", exit_code);
 }
 
 void get_job(const CallPtr& call) {

@@ -5,10 +5,9 @@
 #include <vector>
 
 #include "api/call.h"
-#include "api/json/json.h"
 #include "statemachine/state.h"
 
-// The routes under /v1/runs, the metrics and the errors share these descriptions of jobs and runs.
+// The routes under /v1/runs and the metrics share this description of jobs.
 namespace gavel::api {
 
 // A job with some of its runs, copied out of the state.
@@ -28,8 +27,5 @@ struct JobView {
 std::vector<JobView> readable_jobs(const statemachine::Machine& state, const Call& call,
                                    const std::string& prefix, const std::string& after,
                                    std::size_t limit);
-
-// Writes `state`, and `exit_code` if the run has reported one.
-void write_run_state(JsonWriter& json, statemachine::RunState state, std::uint64_t exit_code);
 
 }  // namespace gavel::api
