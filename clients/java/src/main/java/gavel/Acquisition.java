@@ -39,6 +39,9 @@ final class Acquisition {
     /** Once is null unless it is a run. The holder is the calling thread, or null. */
     Acquisition(Client client, List<String> names, LockOptions options, Once once, Thread holder) {
         Text.require(!names.isEmpty(), "no lock names were given");
+        // Its limit ends the keep-alives, which would also lose the session's other locks and its keys.
+        Text.require(options.session == null || options.holdAtMost == Clock.FOREVER,
+                "holdAtMost cannot be used with an existing session");
         this.client = client;
         this.names = List.copyOf(names);
         this.options = options;

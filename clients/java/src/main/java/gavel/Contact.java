@@ -23,7 +23,7 @@ final class Contact implements Poller.Observer {
         }
         isLost = !isLost;
         if (isLost) {
-            Threads.warn("the watch of \"" + name + "\" has lost contact with the cluster, and keeps trying: "
+            Threads.warnAtOnce("the watch of \"" + name + "\" has lost contact with the cluster, and keeps trying: "
                     + failure.getMessage());
         }
         listener.accept(!isLost);

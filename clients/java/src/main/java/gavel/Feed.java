@@ -39,6 +39,8 @@ final class Feed {
     /** While streams fail, subscribers poll for this long. */
     private long pause;
     private long failedAt;
+    /** When a stream last had a message, or the feed began. */
+    private volatile long heardAt;
 
     Feed(Client client) {
         this.client = client;
@@ -80,6 +82,7 @@ final class Feed {
     }
 
     private void run() {
+        heardAt = Clock.awake();
         for (List<Subscription> served = nextServed(); !served.isEmpty(); served = nextServed()) {
             Route.Visit at = client.watchRoute.visit();
             try {
@@ -88,7 +91,10 @@ final class Feed {
                 client.watchRoute.leave(at);
                 finish(UnavailableException.unreachable(at.link().endpoint, e));
             } catch (IOException | RuntimeException e) {
-                finish(e instanceof UnavailableException failure && failure.isSilence() ? failure : null);
+                // The stream, or a poll that was quicker, has left a member that is silent.
+                boolean isOutage = client.watchRoute.visit() != at && Clock.awake() - heardAt >= Contact.OUTAGE_TIME;
+                finish(isOutage ? UnavailableException.unreachable(at.link().endpoint, new SocketTimeoutException())
+                        : null);
             }
             LockSupport.parkNanos(STREAM_INTERVAL * 1_000_000);
         }
@@ -133,6 +139,7 @@ final class Feed {
             SignIn signIn = client.cluster.credentials.signIn;
             for (long previous = -1; ; ) {
                 EventReader.Message message = reader.next();
+                heardAt = Clock.awake();
                 boolean isConfirmed = message.confirmedAfter() >= 0;
                 if (isConfirmed) {
                     confirmedAt =

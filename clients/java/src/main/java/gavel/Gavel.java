@@ -125,7 +125,7 @@ public final class Gavel implements AutoCloseable {
     public Watch observe(String name, Consumer<Optional<Entry>> listener) {
         requireNonNull(listener);
         Poller poller = new Poller(client, new Filter(name, true), new Contact(name, connected -> {}), false);
-        return new Watch(() -> Election.observe(poller, listener));
+        return new Watch(name, () -> Election.observe(poller, listener));
     }
 
     /** Returns the holders and waiters of a lock. A lock that was never acquired is free. */
@@ -304,7 +304,7 @@ public final class Gavel implements AutoCloseable {
     public Watch watch(String prefix, WatchOptions options, Consumer<Update> listener) {
         requireNonNull(listener);
         Poller poller = new Poller(client, new Filter(prefix, false), new Contact(prefix, options.onContact), false);
-        return new Watch(() -> Watch.follow(poller, options.since, listener));
+        return new Watch(prefix, () -> Watch.follow(poller, options.since, listener));
     }
 
     /** Loads the keys with a prefix, and keeps them current. See {@link #cache(String, CacheOptions)}. */

@@ -93,8 +93,9 @@ final class HttpTransport {
             if (context != null) {
                 TlsFiles.setServerName(parameters, endpoint.host());
             }
-            // The direct executor saves several handoffs between threads. Nothing that runs on it blocks.
-            client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(Runnable::run)
+            // A direct executor saves several handoffs between threads, but a TLS handshake would delay all requests.
+            client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
+                    .executor(context == null ? Runnable::run : Threads.POOL)
                     .proxy(HttpClient.Builder.NO_PROXY).connectTimeout(CONNECT_LIMIT).sslParameters(parameters)
                     .sslContext(context != null ? context : TlsFiles.unusedContext()).build();
             clientContext = context;

@@ -317,6 +317,7 @@ final class Lease {
             return close();
         }
         CleanUp outcome = sendReleases(names, token, result);
+        boolean wasGone = outcome == CleanUp.WAS_GONE; // A later round may see the effect of an earlier one.
         while (outcome == CleanUp.UNKNOWN && !result.isEmpty() && age() < ttl) {
             outcome = sendReleases(names, token, result);
         }
@@ -330,7 +331,7 @@ final class Lease {
         } else if (closes) {
             close();
         }
-        return outcome != CleanUp.WAS_GONE;
+        return !wasGone;
     }
 
     /** Releases locks whose names the caller has claimed. With the token 0, it also leaves the queue. */

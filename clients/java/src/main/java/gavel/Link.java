@@ -12,6 +12,8 @@ import javax.net.ssl.SSLContext;
 
 /** The connections to one endpoint, which all requests of a client share. */
 final class Link {
+    private static final long QUIET_TIME = 1000;
+
     final Endpoint endpoint;
     final boolean isAdvertised;
     /** An advertised endpoint gets no credentials before it has shown the cluster's fingerprint. */
@@ -24,6 +26,7 @@ final class Link {
     private final Batcher calls = new Batcher(this);
     private final Batcher keepAlives = new Batcher(this);
     private final AtomicInteger failures = new AtomicInteger();
+    private volatile long succeededAt = Clock.awake() - QUIET_TIME;
 
     Link(Endpoint endpoint, TlsFiles tls, boolean isAdvertised) {
         this.endpoint = endpoint;
@@ -72,6 +75,9 @@ final class Link {
         try {
             Response got = http.canSend(request) ? http.open(address(), context, request, headers, limit, silence)
                     : SocketTransport.open(endpoint, address(), context, request, headers, limit, silence);
+            if (got.status() < 300 && !got.header("Gavel-Leader").equals("none")) {
+                succeededAt = Clock.awake();
+            }
             if (request.isStream && got.status() == 200) {
                 return got;
             }
@@ -97,10 +103,15 @@ final class Link {
         return index == 0 ? endpoint.host() : all[index].getHostAddress();
     }
 
-    /** One endpoint may stand for several members, and only a new connection can reach another one. */
+    /**
+     * One endpoint may stand for several members, and only a new connection can reach another one. While other requests
+     * succeed, the client is just slow, and new handshakes for all of them would make it slower.
+     */
     void recordFailure() {
-        failures.incrementAndGet();
-        closeIdle();
+        if (Clock.awake() - succeededAt >= QUIET_TIME) {
+            failures.incrementAndGet();
+            closeIdle();
+        }
     }
 
     void closeIdle() {

@@ -8,6 +8,8 @@ import java.util.concurrent.CompletableFuture;
 public final class Lock implements AutoCloseable {
     /** How long work has to stop when its lock may already have another holder. */
     private static final long UNWIND_TIME = 500;
+    private static final String SUCCEEDED = "&exit_code=0";
+    private static final String FAILED = "&exit_code=1";
 
     final Lease lease;
     /** The thread that a loss interrupts, or null. */
@@ -122,14 +124,22 @@ public final class Lock implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (release() && isLost()) {
-            throw loss();
+        if (markReleased()) {
+            finishClosing();
         }
     }
 
-    /** Works like {@link #close()}, on a thread of the library. Cancelling the future does not stop the release. */
+    /** Works like {@link #close()}, but does not wait. Cancelling the future does not stop the release. */
     public CompletableFuture<Void> closeAsync() {
-        return CompletableFuture.runAsync(this::close, Threads.POOL);
+        return markReleased() ? CompletableFuture.runAsync(this::finishClosing, Threads.POOL).copy()
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private void finishClosing() {
+        sendRelease(grant.label().isEmpty() ? "" : FAILED); // A job that closes its own lock has not finished.
+        if (isLost()) {
+            throw loss();
+        }
     }
 
     /** Runs the job of a run, and releases the lock with its result. */
@@ -137,44 +147,65 @@ public final class Lock implements AutoCloseable {
         String result = Lease.NOT_STARTED;
         try {
             check();
-            result = "&exit_code=1";
+            result = FAILED;
             job.run(this);
-            result = "&exit_code=0";
+            result = SUCCEEDED;
         } catch (Exception e) {
-            if ((e instanceof InterruptedException || e instanceof CancelledException) && !isHeld()) {
+            if ((e instanceof InterruptedException || e instanceof CancelledException) && isLost()) {
                 throw (LockLostException) loss().initCause(e);
             }
             throw e;
         } finally {
-            release(isHeld() || result.equals(Lease.NOT_STARTED) ? result : "");
+            if (markReleased()) {
+                sendRelease(result);
+            }
         }
         if (isLost()) {
             throw loss();
         }
     }
 
-    boolean release() {
-        return release("");
+    /** Releases a lock that the program has never received. */
+    void release() {
+        if (markReleased()) {
+            sendRelease("");
+        }
     }
 
-    /** Returns false if the lock had been released before. The result is that of a run, as a query. */
-    private boolean release(String result) {
+    /** Ends the hold for the program, so that no loss interrupts it any more. Returns false if it had ended before. */
+    private boolean markReleased() {
+        boolean endsInterrupt;
         synchronized (lease) {
             if (isReleased) {
                 return false;
             }
             checkExpiry();
             isReleased = true;
-            if (hasInterrupted && holder == Thread.currentThread()) {
-                Thread.interrupted();
+            endsInterrupt = hasInterrupted && holder == Thread.currentThread();
+        }
+        if (endsInterrupt) {
+            Thread.interrupted();
+            // One outage loses nested locks together, and the outer block must still be stopped.
+            Obstacles.holdsOfThread().forEach(Lock::repeatInterrupt);
+        }
+        return true;
+    }
+
+    private void repeatInterrupt() {
+        synchronized (lease) {
+            if (hasInterrupted && !isReleased) {
+                holder.interrupt();
             }
         }
-        if (!lease.releaseHold(names, token(), result)) {
+    }
+
+    /** The result is that of a run, as a query. A run whose lock was lost counts as interrupted. */
+    private void sendRelease(String result) {
+        if (!lease.releaseHold(names, token(), isLost() && !result.equals(Lease.NOT_STARTED) ? "" : result)) {
             synchronized (lease) {
                 recordLoss("the lock was revoked");
             }
         }
-        return true;
     }
 
     boolean isReleased() {

@@ -54,7 +54,7 @@ public final class LockOptions extends Options<LockOptions> {
         return with(copy -> copy.limit = holders);
     }
 
-    /** Limits the hold. After this time the lock is lost, and its session is left to expire. */
+    /** Limits the hold. After this time the lock is lost, and left to expire. It excludes {@link #session}. */
     public LockOptions holdAtMost(Duration time) {
         return with(copy -> copy.holdAtMost = Clock.positive("holdAtMost", time));
     }

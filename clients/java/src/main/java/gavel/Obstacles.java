@@ -22,13 +22,17 @@ final class Obstacles {
         this.client = client;
         this.names = names;
         if (isForThread) {
-            HOLDS.get().removeIf(Lock::isReleased);
-            for (Lock held : HOLDS.get()) {
+            for (Lock held : holdsOfThread()) {
                 if (held.lease.client.cluster.isSameAs(client.cluster)) {
                     nested = names.stream().filter(held.names()::contains).findFirst().orElse(nested);
                 }
             }
         }
+    }
+
+    static List<Lock> holdsOfThread() {
+        HOLDS.get().removeIf(Lock::isReleased);
+        return HOLDS.get();
     }
 
     void recordHold(Lock lock) {

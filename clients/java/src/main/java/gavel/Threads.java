@@ -121,14 +121,18 @@ final class Threads {
 
     /** Logs on another thread, so that a blocked logger cannot delay the report of a loss. */
     static void warn(String message) {
-        POOL.execute(() -> System.getLogger("gavel").log(System.Logger.Level.WARNING, message));
+        POOL.execute(() -> warnAtOnce(message));
+    }
+
+    static void warnAtOnce(String message) {
+        System.getLogger("gavel").log(System.Logger.Level.WARNING, message);
     }
 
     /** Calls the program's listener, and only logs its failure. */
     static <T> void report(Consumer<T> listener, T value) {
         try {
             listener.accept(value);
-        } catch (RuntimeException e) {
+        } catch (Exception | Error e) { // Other JVM languages throw checked exceptions without declaring them.
             System.getLogger("gavel").log(System.Logger.Level.WARNING, "a listener has failed", e);
         }
     }

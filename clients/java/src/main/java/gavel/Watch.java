@@ -8,8 +8,12 @@ import java.util.function.Consumer;
 public final class Watch implements AutoCloseable {
     private final CompletableFuture<Void> running;
 
-    Watch(Runnable work) {
+    Watch(String name, Runnable work) {
         running = Threads.future(Executors.callable(work, null), nothing -> {});
+        running.exceptionally(failure -> { // Few programs look at whenEnded().
+            Threads.warn("the watch of \"" + name + "\" has ended, and reports no further changes: " + failure);
+            return null;
+        });
     }
 
     /**
