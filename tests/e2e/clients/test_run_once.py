@@ -197,6 +197,22 @@ def test_the_result_is_recorded_after_an_outage(setup: SharedSetup) -> None:
     assert driver.end() is None and runs(setup, name) == [('v1', 1, 'succeeded')]
 
 
+@all_at_one_member
+def test_a_result_whose_responses_are_missing_is_not_reported_as_a_loss(setup: SharedSetup) -> None:
+    driver, name = setup.driver(), f'{setup.prefix}job'
+    driver.hold(name, once='v1', ttl=30)
+    times: list[float] = []
+
+    def hang_for_one_round(request: bytes) -> Fault:
+        if not request.startswith(b'DELETE'):
+            return Fault.NONE
+        times.append(time.monotonic())
+        return Fault.HANG if times[-1] - times[0] < ORDINARY_RELEASE_PATIENCE - 0.2 else Fault.NONE
+
+    driver.faults.choose = hang_for_one_round
+    assert driver.end() is None and runs(setup, name) == [('v1', 1, 'succeeded')]
+
+
 @all_in_one_cluster
 def test_the_result_is_recorded_across_a_leader_change(setup: SharedSetup) -> None:
     driver, name, leader = setup.driver(), f'{setup.prefix}job', setup.cluster.leader()

@@ -3,9 +3,13 @@ package gavel;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import gavel.junit.GavelExtension;
+import gavel.junit.TestMember;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -15,6 +19,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -89,11 +94,47 @@ class ConcurrencyTest {
     }
 
     @Test
-    void anExceptionOfItsListenerEndsAWatch(Gavel gavel) {
-        RuntimeException own = new IllegalStateException();
+    void anExceptionOfItsListenerEndsAWatchWithAWarning(Gavel gavel) throws InterruptedException {
+        RuntimeException own = new IllegalStateException("from the listener");
+        Semaphore warnings = new Semaphore(0);
+        Logger logger = Logger.getLogger("gavel");
+        logger.setFilter(logged -> {
+            warnings.release(logged.getMessage().contains(own.getMessage()) ? 1 : 0);
+            return true;
+        });
         Watch watch = gavel.watch("", update -> {
             throw own;
         });
         assertSame(own, assertThrows(ExecutionException.class, watch.whenEnded()::get).getCause());
+        warnings.acquire();
+        logger.setFilter(null);
+    }
+
+    @Test
+    void closeAsyncEndsTheHoldAtOnceAndCannotBeCancelled(Gavel gavel) {
+        for (int turn = 0; turn < 20; turn++) {
+            gavel.lock("a", new LockOptions().timeout(Duration.ofSeconds(30))).closeAsync().cancel(true);
+        }
+    }
+
+    @Test
+    void aCacheOutlivesAnErrorOfItsListener(Gavel gavel) throws InterruptedException {
+        Semaphore calls = new Semaphore(0);
+        try (Cache cache = gavel.cache("", new CacheOptions().onChange(update -> {
+            calls.release();
+            throw new AssertionError("expected");
+        }))) {
+            gavel.put("a", "");
+            calls.acquire();
+            assertTrue(cache.awaitRevision(gavel.put("b", ""), Duration.ofSeconds(30)));
+        }
+    }
+
+    @Test
+    void aJobThatClosesItsOwnLockHasFailed(Gavel gavel, TestMember member) throws IOException {
+        assertTrue(gavel.runOnce("a", Once.label("1"), Lock::close));
+        try (InputStream job = URI.create(member.endpoint() + "/v1/runs/a").toURL().openStream()) {
+            assertEquals("failed", Json.parse(job.readAllBytes()).at("/runs/0/state").asText());
+        }
     }
 }

@@ -67,4 +67,24 @@ class InterruptTest {
                 () -> gavel.put("a", "", new WriteOptions().session(session)));
         assertEquals("session-not-found", gone.code());
     }
+
+    @Test
+    void closingALostLockKeepsTheInterruptOfAnotherLostLock(Gavel gavel) {
+        LockOptions options = new LockOptions().onLost(OnLost.INTERRUPT);
+        Lock outer = gavel.lock("outer", options);
+        Lock inner = gavel.lock("inner", options);
+        outer.session().close();
+        inner.session().close();
+        assertThrows(LockLostException.class, inner::close);
+        assertTrue(Thread.currentThread().isInterrupted());
+        assertThrows(LockLostException.class, outer::close);
+        assertFalse(Thread.interrupted());
+    }
+
+    @Test
+    void aLimitedHoldCannotShareASession(Gavel gavel) {
+        try (Session session = gavel.session()) {
+            assertThrows(IllegalArgumentException.class, () -> gavel.lock("a", BRIEF.session(session)));
+        }
+    }
 }
