@@ -30,7 +30,7 @@ using statemachine::RunState;
 constexpr std::size_t runs_page_default = 20;
 
 // `before` is a fencing token, or 0 to start with the newest run.
-JobView view_of_job(const Machine& state, const Call& call, statemachine::Ptr<Job> job,
+JobView view_of_job(const Machine& state, const Call& call, const statemachine::Ptr<Job>& job,
                     statemachine::Token before, std::size_t limit) {
     if (job == nullptr) return {};
     return {.job = job,

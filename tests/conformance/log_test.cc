@@ -84,7 +84,8 @@ TEST(Log, S27_EqualCommandsLeaveEqualStatesOverCrashesAndReplay) {
     EXPECT_GT(executed_again, 1'000U) << "slots executed once more after a crash";
     EXPECT_GT(loaded_rows, 1'000U) << "rows that such a state was made of";
     EXPECT_THAT(commands, SizeIs(std::variant_size_v<statemachine::Command>));
-    EXPECT_THAT(outcomes, SizeIs(std::variant_size_v<statemachine::Outcome>));
+    for (std::size_t index = 0; index < std::variant_size_v<statemachine::Outcome>; ++index)
+        EXPECT_TRUE(outcomes.contains(index)) << "the outcome with the index " << index;
 }
 
 TEST(Log, S28_EveryServerProposesVotesAndLearns) {

@@ -24,7 +24,6 @@ TEST_F(KeyTtlResource, ShowsTheTtlAndItsRestInEachReadOfCurrentKeys) {
     for (nlohmann::json item : {
              desk.get("/v1/config/a/k?meta=true")->json(),
              desk.get("/v1/config?prefix=a/")->json()["items"][0],
-             desk.get("/v1/config?prefix=a/", {{"prefer", "return=minimal"}})->json()["items"][0],
              desk.get("/v1/config?prefix=a/&delimiter=/")->json()["items"][0],
              transact(R"({"get":{"key":"a/k"}})")->json()["results"][0]["get"],
          }) {

@@ -28,6 +28,11 @@ Entry Chance::entry(const Machine& machine) {
     if (machine.globals().level >= tree_level && is_replaceable && percent(45))
         entry.command = tree_command(machine);
     if (machine.globals().level >= job_level && percent(15)) entry.command = job_command(machine);
+    // A tree rarely grows beyond what one command deletes, so that opportunity is used.
+    if (machine.globals().level >= stepwise_delete_level &&
+        machine.key_count("key/") > machine.limits().deleted_at_once && percent(10)) {
+        entry.command = DeletePrefix{.key = "key/", .in_steps = true};
+    }
     if (machine.globals().level >= key_ttl_level) add_ttls(machine, entry.command);
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
