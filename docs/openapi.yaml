@@ -4509,11 +4509,10 @@ components:
             Periods start this long after the multiples of `every` since 1970 (UTC). Whole seconds, shorter than `every`.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         attempts:
-          description: How many runs of a label may start until one succeeds. Requires `once` or `every`.
+          description: How many runs of a label may start until one succeeds. The default is 1. Requires `once` or `every`.
           type: integer
           minimum: 1
           maximum: 16
-          default: 1
       not: {$ref: '#/components/schemas/ExclusiveWithLimit'}
     ExclusiveWithLimit:
       description: An invalid combination, because an exclusive lock has no limit.

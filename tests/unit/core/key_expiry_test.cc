@@ -98,7 +98,7 @@ class KeyExpiryTest : public CoreParts {
 protected:
     KeyExpiryTest() { execute_command(statemachine::RaiseLevel{statemachine::key_ttl_level, 1}); }
 
-    void execute_now(statemachine::Command command) {
+    void execute_now(const statemachine::Command& command) {
         context.machine.apply(context.machine.slot().next(),
                               {.command = command, .reading = context.term.reading(context.now)});
         key_expiry.on_applied(command);
@@ -137,7 +137,7 @@ TEST_F(KeyExpiryTest, HasOneCommandOpenUntilItIsExecutedOrTheTermChanges) {
 TEST_F(KeyExpiryTest, AdvancesTheClockAsOftenAsTheShortestTtlNeeds) {
     lead();
     execute_now(statemachine::PutKey{.key = "long", .ttl = statemachine::key_ttl_ms_max});
-    commands_within(2 * 3'600);
+    commands_within(7'200);
     EXPECT_EQ(commands_within(3'600), 6U);
 
     execute_now(statemachine::PutKey{.key = "short", .ttl = 600'000});

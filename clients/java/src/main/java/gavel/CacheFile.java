@@ -51,7 +51,7 @@ final class CacheFile {
         try {
             return text.map(each -> parse(each, prefix));
         } catch (GavelException e) {
-            Threads.warn("ignoring the cache file " + file + ": " + e.detail());
+            Threads.warnAtOnce("ignoring the cache file " + file + ": " + e.detail());
             return Optional.empty();
         }
     }
