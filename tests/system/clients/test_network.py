@@ -38,6 +38,9 @@ def cut_off(cluster: NetworkCluster, member: HostMember) -> None:
 
 def hold_all(drivers: list[Driver], name: str) -> None:
     for driver in drivers:
+        if driver.language != 'cli':
+            driver.ask('sleep', seconds=0)  # The start of the process must not count.
+    for driver in drivers:
         driver.send('hold', names=[f'{name}/{driver.language}'])
     by_client = dict(zip(CLIENTS, drivers))
     for_each_language(lambda client: by_client[client].take('held', seconds=DEFAULT_TTL), CLIENTS)
